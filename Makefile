@@ -65,7 +65,7 @@ lint-other: test-tools docs
 	for project in corpus/java/pom.xml corpus/applications/java/pom.xml examples/shop/pom.xml reproductions/*/pom.xml; do $(lint_java) --file $$project || exit; done
 	npm run --prefix crates/reports --silent check
 	npm run --prefix drivers/node --silent check
-	shellcheck --external-sources scripts/perf/instructions.sh scripts/audit-quality scripts/check-filters scripts/cpu-time scripts/fetch-release scripts/move-major-tag scripts/fetch-servers scripts/fetch-zookeeper scripts/dist scripts/quick-jvm/java scripts/test .ci/run corpus/*/run corpus/*/build corpus/applications/*/run corpus/applications/*/build examples/shop/run examples/shop/build drivers/*/example/run drivers/python/run drivers/java/project/run
+	shellcheck --external-sources scripts/perf/instructions.sh scripts/audit-quality scripts/check-filters scripts/comment.sh scripts/cpu-time scripts/fetch-release scripts/move-major-tag scripts/fetch-servers scripts/fetch-zookeeper scripts/dist scripts/quick-jvm/java scripts/test .ci/run corpus/*/run corpus/*/build corpus/applications/*/run corpus/applications/*/build examples/shop/run examples/shop/build drivers/*/example/run drivers/python/run drivers/java/project/run
 
 # Each of these two checks many dependencies again, with other features.
 check-features: ## Check the build without the optional backends

@@ -22,6 +22,9 @@ inputs:
   artifact:
     description: Name of the artifact with the reports; no upload if empty
     default: lockbench-report-${{ github.job }}-${{ strategy.job-index }}
+  comment:
+    description: "Name of the comment that is kept on a pull request, which needs the permission `pull-requests: write`; no comment if empty"
+    default: ${{ github.job }}-${{ strategy.job-index }}
 outputs:
   html:
     description: The HTML report
@@ -127,3 +130,15 @@ runs:
         path: ${{ inputs.out }}/report.*
         if-no-files-found: ignore
         overwrite: true
+    # The token of a fork's pull request cannot comment. The step summary has the same report.
+    - name: Comment on the pull request
+      if: ${{ !cancelled() && inputs.comment != '' && github.event.pull_request.head.repo.full_name == github.repository }}
+      shell: bash
+      env:
+        GH_TOKEN: ${{ github.token }}
+        NUMBER: ${{ github.event.pull_request.number }}
+        NAME: ${{ github.workflow }} ${{ inputs.comment }} ${{ inputs.scenario }}
+        REPORT: ${{ inputs.out }}/report.md
+      run: |
+        "$GITHUB_ACTION_PATH/scripts/comment.sh" "$GITHUB_REPOSITORY" "$NUMBER" "$NAME" "$REPORT" ||
+          echo "::warning::lockbench could not comment; give the job the permission 'pull-requests: write', or set 'comment' to ''"

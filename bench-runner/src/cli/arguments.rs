@@ -163,9 +163,10 @@ pub(crate) enum Command {
 
 Exit codes: 0 no regression detected; 1 regression or insufficient data; 2 the runs are not comparable.")]
     Compare(CompareArgs),
-    /// Track a metric across runs and detect change points.
+    /// Track a metric across runs, and detect its steps and drifts.
     #[command(after_help = "Examples:
   lockbench trend throughput runs/2026-*-nightly
+  lockbench trend served runs/2026-*-nightly --max-loss 10%
   lockbench trend response.p99 runs/2026-*-nightly --format svg >trend.svg
 
 Runs are read in the order given. `lockbench list gates` lists the metrics.")]

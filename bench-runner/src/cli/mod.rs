@@ -15,6 +15,7 @@ mod command_groups;
 pub(crate) mod commands;
 pub mod docs;
 mod flags;
+mod git;
 mod help;
 mod log;
 pub(crate) mod usage;

@@ -2,13 +2,13 @@
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
 
-use anyhow::{Context as _, Result, anyhow, ensure};
+use anyhow::{Context as _, Result, anyhow};
 use system::failure::Misuse;
 use system::terminal;
 use text::message::text;
 
+use crate::cli::git::git;
 pub(super) use crate::planning::base::BASE;
 
 /// A file in the worktree's git directory. It marks the worktree as created by lockbench, and is
@@ -92,20 +92,4 @@ fn remove() -> Result<()> {
 
 fn marker() -> Result<PathBuf> {
     Ok(Path::new(&git(&["-C", BASE, "rev-parse", "--absolute-git-dir"])?).join(MARKER))
-}
-
-fn git(arguments: &[&str]) -> Result<String> {
-    let mut git = Command::new("git");
-    // A git hook sets these, and they would make git use the user's own index for the worktree.
-    git.env_remove("GIT_DIR").env_remove("GIT_INDEX_FILE").env_remove("GIT_WORK_TREE");
-    let output = git
-        .args(arguments)
-        .stdin(Stdio::null())
-        .output()
-        .context("could not run git; install it")?;
-
-    let words = String::from_utf8_lossy(&output.stderr).trim().to_owned();
-    let words = if words.is_empty() { output.status.to_string() } else { words };
-    ensure!(output.status.success(), "git: {words}");
-    Ok(String::from_utf8_lossy(&output.stdout).trim_end().to_owned())
 }

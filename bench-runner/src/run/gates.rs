@@ -72,11 +72,13 @@ impl Gates {
         scenario: &EffectiveScenario,
     ) -> anyhow::Result<Self> {
         mark_implied(&mut self.rules, scenario);
-        if lists_safety {
+        // Beside the audit that `--base` adds, it must leave out the base.
+        if lists_safety && !self.rules.iter().any(Gate::needs_audit) {
             let marked =
                 |gate: Gate| if gate.text() == DEFAULT_GATE { gate.implicit() } else { gate };
             self.rules = self.rules.into_iter().map(marked).collect();
         } else if has_others || !self.rules.is_empty() {
+            self.rules.retain(|gate| !lists_safety || gate.text() != DEFAULT_GATE);
             self.rules.push(Gate::safety_beside(&self.rules)?);
         }
         Ok(self)

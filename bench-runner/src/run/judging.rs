@@ -19,7 +19,7 @@ use results::check::trial_result::TrialResult;
 use results::run::cell::CellHead;
 use results::run::environment::DIGESTS_FILE;
 use results::run::stops::LoadStop;
-use results::run::{CellResult, ControlResult, FORMAT, GateOutcome, RunResult, file as run_file};
+use results::run::{CellResult, ControlResult, FORMAT, RunResult, file as run_file};
 use results::summary::cell_summary::CellSummary;
 use strategies::clock::Moment;
 use strategies::strategy::{Entry, Role};
@@ -387,16 +387,12 @@ pub(crate) fn exit(run: &RunResult) -> Exit {
         exit = exit.or(Exit::Partial);
     }
 
-    // Missing data is expected in a partial run.
-    let passes = |outcome: GateOutcome| {
-        !outcome.fails_run() || (run.partial && outcome == GateOutcome::NoData)
-    };
     let has_failed = match run.choice.as_ref() {
         // The gates of a choice are meant to fail for some of its candidates.
         Some(choice) => {
             !run.partial && (choice.recommended.is_none() || !choice.skipped_gates.is_empty())
         }
-        None => !run.gates.iter().all(|gate| passes(gate.outcome)) || run.fails_audit(),
+        None => run.fails_gates() || run.fails_audit(),
     };
     if has_failed {
         exit = exit.or(Exit::Gate);

@@ -34,6 +34,11 @@ impl<'r> Body<'r> {
         }
     }
 
+    /// Whether it is the load of a `run` that gates a change.
+    pub(crate) fn is_review(&self, run: &RunResult) -> bool {
+        matches!(self, Self::Load) && run.tests_change()
+    }
+
     pub(super) fn statements<'s>(
         &self,
         scope: &Scope<'s>,

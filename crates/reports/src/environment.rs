@@ -47,6 +47,8 @@ pub(super) fn facts(run: &RunResult, lang: Lang) -> Vec<(&'static str, String)> 
     }
     facts.extend(drivers(run, lang).map(|it| (lang.pick("Driver", "驱动"), it)));
     facts.extend(loaded_code(run).map(|it| (lang.pick("Code digest", "代码摘要"), it)));
+    let head = run.scenario.invocation.head.as_ref();
+    facts.extend(head.map(|it| (lang.pick("Commit", "提交"), it.label(lang))));
     let base = run.scenario.invocation.base.clone();
     facts.extend(base.map(|it| (lang.pick("Base commit", "基准提交"), it)));
 

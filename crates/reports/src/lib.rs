@@ -6,7 +6,8 @@
 //! `Report::new` in `model` derives everything that a reader sees from a `RunResult`: the groups of
 //! cells that differ only in their strategy and so can be compared, the warnings, the gates, the
 //! decision matrix, the environment, and a `Body` for its kind of run. `conclusion`, `capacity`,
-//! `choice` and `audit` supply statements, from which `statement` selects the answer.
+//! `choice` and `audit` supply statements, from which `statement` selects the answer. `review` does
+//! that for a run that gates a change.
 //! Each metric is a `Column`, which has its name and
 //! definition in both languages and reads a `Value` from a cell.
 //!
@@ -41,6 +42,7 @@ pub(crate) mod remarks;
 pub mod reporter;
 pub mod reporters;
 mod requests;
+mod review;
 mod side_columns;
 pub mod statement;
 mod summary;

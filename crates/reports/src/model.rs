@@ -23,7 +23,7 @@ use crate::summary::slo::SloResult;
 use crate::trace::wire::Wire;
 use crate::trace::{Trace, swim_lanes};
 pub(crate) use crate::value::Note;
-use crate::{capacity, commands, decision, environment, group, hosts, warnings};
+use crate::{capacity, commands, decision, environment, group, hosts, review, warnings};
 
 /// How a report is presented.
 #[derive(Debug, Clone, Copy, Default)]
@@ -90,7 +90,12 @@ impl<'r> Report<'r> {
 
         let decision = decision::shown(run, &groups, lang);
         let scope = Scope::new(run, &groups, lang);
-        let conclusion = Conclusion::of(body.statements(&scope, decision.as_ref()), &scope);
+        let statements = body.statements(&scope, decision.as_ref());
+        let conclusion = if body.is_review(run) {
+            review::conclusion(statements, &scope)
+        } else {
+            Conclusion::of(statements, &scope)
+        };
         Self {
             run,
             lang,

@@ -48,6 +48,9 @@ pub const DEFAULT_GATE: &str = "violations == 0 where fault == none";
 /// The gate that `run --base` adds.
 pub const AUDIT_GATE: &str = "new-defects == 0";
 
+/// The variant that an audit compares with, unless a rule names another.
+pub const DEFAULT_BASE: &str = "base";
+
 /// A parsed rule, with its source text.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Gate {
@@ -128,9 +131,21 @@ impl Gate {
 
     /// Whether the rule is applied to `cell`: it concerns the cell, and leaves it to no other gate.
     pub fn applies_to(&self, cell: &CellResult) -> bool {
+        // The violations of a base must not fail the change that repairs them.
+        let is_left_to = |it: &Self| it.states_violations(cell) || it.takes_for_base(&cell.head);
         cell.head.applicable
             && self.concerns(&cell.head)
-            && !self.beside.iter().flatten().any(|other| other.states_violations(cell))
+            && !self.beside.iter().flatten().any(is_left_to)
+    }
+
+    /// Whether the rule compares the other variants with that of the cell `head`.
+    pub fn takes_for_base(&self, head: &crate::run::cell::CellHead) -> bool {
+        let base = match self.base() {
+            Some(Base::Variant(name)) => name,
+            None if self.needs_audit() => DEFAULT_BASE,
+            _ => return false,
+        };
+        head.variant.as_deref() == Some(base)
     }
 
     /// Whether the rule says which violations are expected of `cell`.
@@ -227,7 +242,8 @@ impl Gate {
     ///   higher one could change the outcome;
     /// - it had fewer opportunities for a violation (`exposures`) than the rule requires;
     /// - the metric is a latency and the load generator was saturated;
-    /// - the base is not comparable, or an undecided change is estimated to exceed the tolerance.
+    /// - the base is not comparable, or an undecided change is a certain loss that is estimated to exceed
+    ///   the tolerance, or the scenario is strict.
     pub fn evaluate(&self, run: &RunResult, baselines: &Baselines) -> GateResult {
         let (result, _) = self.decide(run, baselines);
         result

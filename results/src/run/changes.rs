@@ -13,7 +13,7 @@ pub enum Ruling {
     Within,
     /// The whole interval is beyond it.
     Beyond,
-    /// The interval contains the tolerance.
+    /// The interval contains the tolerance, or would after a correction for the number of cells.
     Undecided,
     /// Violations were not compared, because the load did not test safety.
     #[default]

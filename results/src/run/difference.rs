@@ -15,8 +15,12 @@ const COMMANDS_MAX: usize = 4;
 pub struct Difference {
     /// The parts of the time that account for most of the change, the largest first.
     pub parts: Vec<PartChange>,
-    /// The commands whose number changed by more than noise, the largest change first.
+    /// The commands whose number changed by more than noise and in the direction of the metric, the largest
+    /// change first.
     pub(crate) commands: Vec<CommandChange>,
+    /// The commands that are round trips of their own, if only the base runs scripts.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) unscripted: Vec<String>,
 }
 
 /// The span of time that is divided into parts.
@@ -97,6 +101,14 @@ impl Difference {
 
     /// A clause such as `an acquisition runs 2 more INFO`.
     pub fn show_commands(&self, lang: Lang) -> Option<String> {
+        if !self.unscripted.is_empty() {
+            let names = lang.list(&self.unscripted.iter().map(String::as_str).collect_vec());
+            return Some(tr!(
+                lang,
+                "{names} are now requests of their own, in place of scripts",
+                "{names} 现在各是一次单独的请求，不再使用脚本"
+            ));
+        }
         if self.commands.is_empty() {
             return None;
         }

@@ -204,7 +204,7 @@ impl Metric {
         }
     }
 
-    pub(crate) const fn more_is_better(self) -> bool {
+    pub const fn more_is_better(self) -> bool {
         matches!(
             self,
             Self::Throughput | Self::Goodput | Self::Capacity | Self::Served | Self::SloAttainment

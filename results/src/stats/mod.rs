@@ -1,11 +1,12 @@
 //! General statistics, independent of locks.
 //!
 //! The modules work on plain numbers. `ratios` estimates a change from pairs of trials, for
-//! comparisons, regression rules and rankings. `change_points` finds the shifts in a series of
-//! runs, for trends. `rate` and `percentiles` define the `Rate` and `Percentiles` values that
+//! comparisons, regression rules and rankings. `change_points` finds the steps in a series of
+//! runs, and `drift` its slopes, for trends. `rate` and `percentiles` define the `Rate` and `Percentiles` values that
 //! `run.json` saves.
 
 pub mod change_points;
+pub(crate) mod drift;
 pub mod intervals;
 pub mod margins;
 pub(crate) mod mean;

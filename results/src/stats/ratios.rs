@@ -74,6 +74,13 @@ impl Ratios {
         })
     }
 
+    /// Whether the ratio differs from `limit` under repeated looks, if this many `tests` share one chance of
+    /// a false alarm (Bonferroni).
+    pub(crate) fn excludes(mut self, limit: f64, tests: usize) -> bool {
+        self.logs.mean -= limit.ln();
+        self.p_value(Looks::Repeated).is_some_and(|p| p * (tests as f64) < MISS)
+    }
+
     /// How many more pairs like these would exclude `limit` under repeated looks.
     pub(crate) fn needed(self, limit: f64) -> Option<u32> {
         let distance = (self.logs.mean - limit.ln()).abs();

@@ -81,6 +81,14 @@ pub(crate) struct TrendArgs {
     /// Output format.
     #[arg(long, value_enum, default_value = "text")]
     pub format: TrendFormat,
+    /// Exit with 1 if steps or a drift have made the metric worse by more than this, such as 10%.
+    #[arg(long, value_name = "PERCENT", value_parser = percent)]
+    pub max_loss: Option<f64>,
+}
+
+fn percent(text: &str) -> Result<f64, &'static str> {
+    let number = text.strip_suffix('%').and_then(|number| number.parse::<f64>().ok());
+    number.filter(|it| it.is_finite() && *it >= 0.0).ok_or("write a percentage, such as 10%")
 }
 
 /// How a trend is printed.

@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use agents::drivers::conformance::{CHECKS, Check};
-use agents::drivers::project::ProjectDriver;
+use agents::drivers::project::{ProjectDriver, pull_request};
 use agents::drivers::{conformance, sources};
 use anyhow::{Context as _, Result};
 use itertools::Itertools as _;
@@ -51,7 +51,7 @@ fn new(language: Language, directory: &Path) -> Result<Exit> {
     if !directory.join(".gitignore").exists() {
         files.push((".gitignore", built));
     }
-    create(&files, directory)
+    create(&files, directory, true)
 }
 
 fn new_for_project(language: Language, directory: &Path, project: &Path) -> Result<Exit> {
@@ -62,22 +62,16 @@ fn new_for_project(language: Language, directory: &Path, project: &Path) -> Resu
 
     let driver = ProjectDriver::of(project, directory)
         .map_err(|error| Misuse(printable(&format!("{error:#}"))))?;
-    create(&driver.files.iter().map(|(name, text)| (*name, &**text)).collect_vec(), directory)?;
-
-    print_usage(&match driver.in_repository {
-        Some(place) => format!(
-            "Once the driver is merged, gate a pull request from the root of the repository:\n  \
-             lockbench run {} --base origin/main --allow-exec\n",
-            shell(Path::new(".").join(place).join("pull-request.yaml").display())
-        ),
-        None => "To gate pull requests, create the driver in the git repository of the project.\n"
-            .to_owned(),
-    })?;
-    Ok(Exit::Pass)
+    let files = driver.files.iter().map(|(name, text)| (*name, &**text)).collect_vec();
+    create(&files, directory, driver.is_in_repository)
 }
 
-/// Writes `files`, of which the user edits the first, and prints the next steps.
-fn create(files: &[(&str, &str)], directory: &Path) -> Result<Exit> {
+/// Writes `files`, of which the user edits the first, and prints the next steps. `can_gate` means that
+/// a checkout of the driver also has its lock.
+fn create(files: &[(&str, &str)], directory: &Path, can_gate: bool) -> Result<Exit> {
+    let (in_repository, scenario) =
+        pull_request(directory).map_err(|error| Misuse(printable(&format!("{error:#}"))))?;
+    let files = &[files, &[(sources::PULL_REQUEST, &scenario)]].concat();
     if let Some(path) =
         files.iter().map(|(name, _)| directory.join(name)).find(|path| path.exists())
     {
@@ -96,6 +90,17 @@ fn create(files: &[(&str, &str)], directory: &Path) -> Result<Exit> {
         main.display(),
         directory.join("scenario.yaml").display()
     ))?;
+
+    print_usage(&if can_gate {
+        format!(
+            "Once the driver is merged, gate a pull request from the root of the repository:\n  \
+             lockbench run {} --base origin/main --allow-exec\n",
+            shell(Path::new(".").join(in_repository).join(sources::PULL_REQUEST).display())
+        )
+    } else {
+        "To gate pull requests, create the driver in the git repository of the project.\n"
+            .to_owned()
+    })?;
     Ok(Exit::Pass)
 }
 

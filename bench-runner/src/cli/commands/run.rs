@@ -17,10 +17,10 @@ use trials::trial::progress::Loudness;
 use trials::trial::schedule;
 
 use crate::cli::arguments::{RunArgs, RunOptions};
-use crate::cli::audits;
 use crate::cli::flags::Launch;
 use crate::cli::usage::{Misuse, check_statements, read_to_run, variable};
 use crate::cli::worktree::{BASE, Worktree};
+use crate::cli::{audits, git};
 use crate::planning::{second_look, selection};
 use crate::run::audits::Audits;
 use crate::run::distribute::distribute;
@@ -117,6 +117,7 @@ pub(super) fn start(
     // The path of the original is recorded only if the saved copy lacks its secrets.
     let original = args.scenario.to_str().filter(|it| *it != "-" && scenario != source.text);
     plan.effective.invocation = Invocation {
+        head: git::head(),
         scenario: original.map(str::to_owned),
         trial: args.trial,
         allow_exec: plan.executes().is_some(),

@@ -1,18 +1,19 @@
 //! `lockbench trend`: one metric over a series of runs.
 
 use history::paging::parallel;
-use results::comparison::trend::{picture, story, trend};
+use results::comparison::trend::{Trend, picture, story, trend};
 use results::gate::{is_metric, metric_names};
 use system::exit::Exit;
 use system::language::lang;
-use system::terminal::print;
+use system::terminal::{print, warn};
+use text::message::text;
 use text::nearest::nearest;
 use trials::store::saved_run::SavedRun;
 
 use crate::cli::arguments::{TrendArgs, TrendFormat};
 use crate::cli::usage::Misuse;
 
-/// Prints the trend. The exit code does not depend on what it shows.
+/// Prints the trend. Only `--max-loss` lets it decide the exit code.
 pub(crate) fn run(args: &TrendArgs) -> anyhow::Result<Exit> {
     // Validate the name before reading the runs, of which there may be hundreds.
     if !is_metric(&args.metric) {
@@ -31,7 +32,21 @@ pub(crate) fn run(args: &TrendArgs) -> anyhow::Result<Exit> {
         TrendFormat::Json => text::escape::json(&serde_json::to_string_pretty(&trend)?) + "\n",
     };
     print(&shown)?;
-    Ok(Exit::Pass)
+    let Some(why) = args.max_loss.and_then(|allowed| failure(&trend, allowed)) else {
+        return Ok(Exit::Pass);
+    };
+    warn(&why);
+    Ok(Exit::Gate)
+}
+
+/// Why `trend` fails a job that allows a loss of `count_allowed` percent, if it does.
+fn failure(trend: &Trend, count_allowed: f64) -> Option<String> {
+    let metric = &trend.metric;
+    if !trend.has_values() {
+        return Some(text!("trend-no-values", metric));
+    }
+    let (cell, loss) = trend.largest_loss().filter(|(_, loss)| loss * 100.0 > count_allowed)?;
+    Some(text!("trend-loss", metric, cell, count = (loss * 1e3).round() / 10.0, count_allowed))
 }
 
 fn unknown(name: &str) -> Misuse {

@@ -54,8 +54,7 @@ fn miss_in_second_audit(bench: &Bench) {
 #[test]
 fn a_release_that_loses_its_owner_check_fails_and_leads_the_answer() {
     let (bench, ended) = run(&scenario("redis-lua", "redis-set-nx"));
-    let answer =
-        "No: the audit found 1 new defect in the candidate: the release does not check the owner";
+    let answer = "Failed: the audit found 1 new defect in the candidate: the release does not check the owner";
     assert_ended(&ended, 1, answer);
     assert_eq!(bench.run_json()["gates"][0]["outcome"], "fail");
 
@@ -80,6 +79,14 @@ fn a_release_that_loses_its_owner_check_fails_and_leads_the_answer() {
     let command = |arguments: &[&str]| bench.command(arguments).ends();
     assert_ended(&command(&["gate", "runs/latest"]), 1, RULE);
     assert_ended(&command(&["report", "runs/latest", "--lang", "zh"]), 0, "释放时不校验持有者");
+    let junit = command(&["report", "runs/latest", "--format", "junit"]);
+    assert_ended(
+        &junit,
+        0,
+        "<failure message=\"the release does not check the owner (release.late;",
+    );
+    let comment = command(&["report", "runs/latest", "--format", "markdown"]);
+    assert_ended(&comment, 0, "| 1 new | FAIL | <details>");
     let repeat = "lockbench audit scenario.yaml --variant candidate --only release.late";
     assert_ended(&command(&["report", "runs/latest/audits/candidate"]), 0, repeat);
 
@@ -156,7 +163,7 @@ mod slow {
 
         let resumed = bench.run(&["--resume", "runs/latest"]);
         let resumed = resumed.ends_within(10 * test_servers::PATIENCE);
-        assert_ended(&resumed, 1, "No: the audit found 1 new defect in the candidate");
+        assert_ended(&resumed, 1, "Failed: the audit found 1 new defect in the candidate");
         for folder in ["candidate.base-4", "candidate.again-4"] {
             assert!(bench.latest().join("audits").join(folder).exists(), "{folder}");
         }

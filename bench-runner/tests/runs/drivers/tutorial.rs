@@ -39,7 +39,7 @@ fn each_step_prints_what_the_tutorial_shows() {
 
         let fails = shown.contains("DEFECT")
             || shown.starts_with("No: with these gates")
-            || shown.contains("No: the gate");
+            || shown.starts_with("Failed: ");
         assert_eq!(ended.code, Some(fails.into()), "{commands}{ended:?}");
         let printed = constant_words(&ended.stdout);
         for line in shown.lines() {

@@ -63,34 +63,32 @@ fn gate_script_runs_an_audit() {
     assert!(summary.contains("1 defect found: unsafe"), "{summary}");
 }
 
-/// Runs the step from the manual. `gh` is a script that records its arguments and lists `$IDS`.
+/// `gh` is a function that lists `$IDS`, or prints its request.
 #[test]
-fn the_documented_workflow_keeps_one_comment() {
-    let page = fs::read_to_string(root().join("docs/reference/ci.md")).unwrap();
-    let step = page.split("        run: |\n").nth(1).unwrap().split("```").next().unwrap();
-    let gh = r#"gh() { if [ "$2" = --paginate ]; then echo "$IDS"; else echo "$4 $5"; cat comment.md; fi; }"#;
+fn the_action_keeps_one_comment() {
+    let gh = r#"gh() { if [ "$2" = --paginate ]; then echo "$IDS"; else echo "$4 $5"; cat "${7#body=@}"; fi; }"#;
     let bench = Bench::new(SCENARIO);
     let comment = |ids: &str| {
         let done = Command::new("bash")
-            .args(["-ec", &format!("{gh}\n{step}")])
-            .envs([("IDS", ids), ("ISSUES", "issues"), ("NUMBER", "7")])
+            .args(["-c", &format!(r#"{gh}; export -f gh; "$0" a/b 7 'gate -->' runs/report.md"#)])
+            .arg(root().join("scripts/comment.sh"))
+            .env("IDS", ids)
             .current_dir(bench.folder.path())
             .output()
             .unwrap();
         assert!(done.status.success(), "{done:?}");
         String::from_utf8(done.stdout).unwrap()
     };
+    let mark = "<!-- lockbench gate____ -->";
     let first = comment("");
     assert!(
-        first.starts_with("POST issues/7/comments\n<!-- lockbench -->\nlockbench wrote no report"),
+        first.starts_with(&format!("POST repos/a/b/issues/7/comments\n{mark}\nFailed")),
         "{first}"
     );
+
     assert_eq!(gate(&bench, &["scenario.yaml"]).status.code(), Some(0));
     let report = fs::read_to_string(bench.folder.path().join("runs/report.md")).unwrap();
-    assert_eq!(
-        comment("41\n52"),
-        format!("PATCH issues/comments/41\n<!-- lockbench -->\n{report}")
-    );
+    assert_eq!(comment("41\n52"), format!("PATCH repos/a/b/issues/comments/41\n{mark}\n{report}"));
 }
 
 #[test]

@@ -13,7 +13,7 @@ use itertools::Itertools as _;
 use serde_json::json;
 use text::escape::shell;
 
-use crate::drivers::sources::JAVA_PROJECT;
+use crate::drivers::sources::{JAVA_PROJECT, PULL_REQUEST_TEXT};
 
 const POM: &str = "pom.xml";
 const GRADLE_SETTINGS: [&str; 2] = ["settings.gradle", "settings.gradle.kts"];
@@ -25,9 +25,18 @@ const NESTING_MAX: usize = 32;
 /// The files of a driver for one module.
 pub struct ProjectDriver {
     pub files: Vec<(&'static str, String)>,
-    /// The driver's directory, relative to its git repository. `None` unless that repository also
-    /// has the module, which a comparison with another commit needs.
-    pub in_repository: Option<String>,
+    /// Whether one git repository has the driver and the module, which a comparison with another commit needs.
+    pub is_in_repository: bool,
+}
+
+/// The place of a driver's `directory` in its git repository, and the scenario for its pull requests. Without
+/// a repository, its parent is taken for the root of one.
+pub fn pull_request(directory: &Path) -> Result<(String, String)> {
+    let directory = resolve(directory)?;
+    let top = repository(&directory).or(directory.parent()).unwrap_or(&directory);
+    let place = relative(top, &directory)?;
+    let quoted = json!(format!("{place}/run")).to_string();
+    Ok((place, PULL_REQUEST_TEXT.replace("my-lock/run\"", &quoted[1..])))
 }
 
 impl ProjectDriver {
@@ -44,20 +53,16 @@ impl ProjectDriver {
             shell(relative(&build.root, &build.module)?)
         );
 
-        let top = repository(&directory);
-        let place = relative(top.or(directory.parent()).unwrap_or(&directory), &directory)?;
-        let quoted = json!(format!("{place}/run")).to_string();
         let fill = |&(name, text): &(&'static str, &str)| match name {
             "run" => (name, text.replace("tool=maven root=.. module=.", &settings)),
-            "pull-request.yaml" => (name, text.replace("my-lock/run\"", &quoted[1..])),
             _ => (name, text.to_owned()),
         };
 
         let is_needed = |name: &str| name != "classpath.gradle" || build.tool == "gradle";
-        let is_shared = top.is_some() && top == repository(&build.module);
+        let top = repository(&directory);
         Ok(Self {
             files: JAVA_PROJECT.iter().filter(|(name, _)| is_needed(name)).map(fill).collect(),
-            in_repository: is_shared.then_some(place),
+            is_in_repository: top.is_some() && top == repository(&build.module),
         })
     }
 }
@@ -216,13 +221,14 @@ mod tests {
     #[test]
     fn paths_are_relative_and_quoted() {
         let (_folder, top) = tree(&[("my $app/pom.xml", "")]);
-        let driver =
-            ProjectDriver::of(&top.join("my $app"), &top.join("new/../ci/a \"b\"")).unwrap();
-        let text: String = driver.files.into_iter().map(|it| it.1).collect();
+        let directory = top.join("new/../ci/a \"b\"");
+        let driver = ProjectDriver::of(&top.join("my $app"), &directory).unwrap();
+        let mut text: String = driver.files.into_iter().map(|it| it.1).collect();
+        text += &pull_request(&directory).unwrap().1;
         assert!(text.contains("\ntool=maven root='../../my $app' module=.\n"), "{text}");
         assert!(text.contains(r#"["ci/a \"b\"/run"]"#), "{text}");
         assert!(text.contains(r#"["base/ci/a \"b\"/run"]"#), "{text}");
         let (_other, outside) = tree(&[]);
-        assert_eq!(ProjectDriver::of(&top.join("my $app"), &outside).unwrap().in_repository, None);
+        assert!(!ProjectDriver::of(&top.join("my $app"), &outside).unwrap().is_in_repository);
     }
 }

@@ -25,7 +25,7 @@ pub const JAVA_EXAMPLE: Files = files!("java":
     "example/pom.xml" as "pom.xml", "example/run" as "run", "../scenario.yaml" as "scenario.yaml");
 pub(super) const JAVA_PROJECT: Files = files!("java/project":
     "MyLock.java", "LockAdapter.java", "../Driver.java" as "Driver.java", "logback.xml", "classpath.gradle",
-    "run", "../../scenario.yaml" as "scenario.yaml", "pull-request.yaml");
+    "run", "../../scenario.yaml" as "scenario.yaml");
 pub const GO_EXAMPLE: Files = files!("go":
     "example/main.go" as "main.go", "driver/driver.go", "driver/redis.go", "go.mod", "go.sum",
     "example/run" as "run", "../scenario.yaml" as "scenario.yaml");
@@ -35,6 +35,10 @@ pub const PYTHON_EXAMPLE: Files = files!("python":
 pub const NODE_EXAMPLE: Files = files!("node":
     "example/my-lock.mjs" as "my-lock.mjs", "driver.mjs", "redis.mjs", "example/package.json" as "package.json",
     "example/run" as "run", "../scenario.yaml" as "scenario.yaml");
+
+/// The scenario that every driver gets for its pull requests.
+pub const PULL_REQUEST: &str = "pull-request.yaml";
+pub(super) const PULL_REQUEST_TEXT: &str = include_str!("../../../../drivers/pull-request.yaml");
 
 /// Writes `files` into `directory`, and overwrites nothing.
 pub fn write(files: &[(&str, &str)], directory: &Path) -> Result<()> {

@@ -7,7 +7,7 @@ use results::audit::regression::is_like_base;
 use results::audit::{Finding, advice};
 use results::gate::Gate;
 use results::run::environment::LockAudit;
-use results::run::{GateOutcome, GateResult};
+use results::run::{GateOutcome, GateResult, RunResult};
 use text::audit::{Code, sentences};
 use text::lang::{Lang, tr};
 use text::prose::uncapitalised;
@@ -30,37 +30,69 @@ pub(crate) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
         all.extend(verdict(audit, &who, scope));
         all.extend(notes(audit, &who, scope.lang));
     }
+    all.extend(no_new_defect(scope));
     all
+}
+
+/// Says so if every audit has passed.
+fn no_new_defect<'r>(scope: &Scope<'r>) -> Option<Statement<'r>> {
+    let Scope { run, lang, .. } = *scope;
+    let audits = &run.environment.audits;
+    let mut gates = run.gates.iter().filter(|gate| is_of_audit(gate));
+    let has_passed = gates.all(|gate| gate.outcome == GateOutcome::Pass);
+    if !has_passed || audits.is_empty() || audits.iter().any(|it| !it.found.new.is_empty()) {
+        return None;
+    }
+
+    let short = tr!(lang, "No new defect.", "没有新缺陷。");
+    if run.tests_change() {
+        return Some(Statement::new(Kind::Verdict, short));
+    }
+    let passed: usize = audits.iter().map(|audit| audit.found.passed).sum();
+    let counted = tr!(
+        lang,
+        "The audit found no new defect; {passed} properties passed.",
+        "审计未发现新缺陷；{passed} 项性质通过。"
+    );
+    Some(Statement::new(Kind::Safety, counted).or(short))
+}
+
+/// The new defects of the cell `id`, each with its fix, if they decide `gate`.
+pub(crate) fn defects(
+    run: &RunResult,
+    gate: &GateResult,
+    id: &str,
+    lang: Lang,
+) -> Vec<[String; 2]> {
+    let audits = run.environment.audits.iter().filter(|_| is_of_audit(gate));
+    let own = audits.filter(|audit| audit.cells.iter().any(|cell| cell == id));
+    let new = own.flat_map(|audit| each_mistake(&audit.found.new));
+    new.map(|finding| [summary(finding, lang), explanation(finding, lang)]).collect()
 }
 
 fn is_of_audit(gate: &GateResult) -> bool {
     Gate::parse(&gate.rule).is_ok_and(|gate| gate.needs_audit())
 }
 
-fn has_base(gate: &GateResult) -> bool {
-    Gate::parse(&gate.rule).is_ok_and(|gate| gate.base().is_some())
-}
-
 /// Says so if a run tests a change, but neither by an audit nor under a fault.
 fn not_audited<'r>(scope: &Scope<'r>) -> Option<Statement<'r>> {
     let Scope { run, lang, .. } = *scope;
-    let tests_change = run.scenario.invocation.base.is_some() || run.gates.iter().any(has_base);
     let tests_faults =
         run.gates.iter().any(is_of_audit) || scope.cells.iter().any(|cell| cell.head.has_fault());
 
-    (tests_change && !tests_faults).then(|| {
+    (run.tests_change() && !tests_faults).then(|| {
         let advised = tr!(
             lang,
             "Safety under faults was not tested; add the gate `new-defects == 0`.",
             "未测试故障下的安全性；请添加门禁 `new-defects == 0`。"
         );
         let plain = tr!(lang, "Safety under faults was not tested.", "未测试故障下的安全性。");
-        Statement::new(Kind::Safety, advised).or(plain)
+        Statement::new(Kind::Verdict, advised).or(plain)
     })
 }
 
 /// The finding that names each mistake among `findings`.
-fn each_mistake(findings: &[Finding]) -> Vec<&Finding> {
+pub(crate) fn each_mistake(findings: &[Finding]) -> Vec<&Finding> {
     let groups = mistakes(&findings.iter().collect_vec());
     let everyday = |group: &Vec<usize>| group.iter().copied().find(|at| !is_remote(&findings[*at]));
     groups.iter().map(|group| &findings[everyday(group).unwrap_or(group[0])]).collect()
@@ -108,17 +140,7 @@ fn verdict<'r>(audit: &LockAudit, who: &str, scope: &Scope<'r>) -> Option<Statem
     let outcome = details.find(|it| audit.cells.contains(&it.cell)).map(|it| it.outcome);
 
     let new = each_mistake(&audit.found.new);
-    let Some(worst) = new.first() else {
-        let passed = audit.found.passed;
-        let counted = tr!(
-            lang,
-            "The audit found no new defect in {who}; {passed} of its properties passed.",
-            "审计未在{who}中发现新缺陷；{passed} 项性质通过。"
-        );
-        let short = tr!(lang, "The audit found no new defect.", "审计未发现新缺陷。");
-        return outcome.is_none().then(|| Statement::new(Kind::Safety, counted).or(short));
-    };
-
+    let worst = new.first()?;
     let count = new.len();
     let defects = quantity(count, "new defect");
     let lead =
@@ -177,7 +199,7 @@ fn notes<'r>(audit: &LockAudit, who: &str, lang: Lang) -> Vec<Statement<'r>> {
             "{count} of the properties could be tested on neither {who} nor the base.",
             "有 {count} 项性质在{who}和基线上都无法测试。"
         );
-        notes.push(Statement::new(Kind::Caveat, untested));
+        notes.push(Statement::new(Kind::Advice, untested));
     }
     notes
 }

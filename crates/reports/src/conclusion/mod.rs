@@ -12,7 +12,7 @@ pub(super) mod needs;
 mod outages;
 mod periods;
 pub mod remedies;
-mod safety;
+pub(super) mod safety;
 mod speed;
 mod stalls;
 mod users;

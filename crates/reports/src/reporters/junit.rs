@@ -16,7 +16,7 @@ use results::audit::impact::Trigger;
 use results::audit::{Outcome, layout};
 use results::run::changes::{RuleChange, Ruling};
 use results::run::{ControlResult, GateDetail, GateOutcome, GateResult, RunResult, wording};
-use text::escape::{shell, xml_lines, xml_text};
+use text::escape::{SENTENCE_MAX, clipped, shell, xml_lines, xml_text};
 use text::lang::Lang;
 
 use crate::audit;
@@ -90,7 +90,8 @@ fn suite(name: &str, cases: impl IntoIterator<Item = Case>, skipped: &[String]) 
         };
 
         let message = xml_text(&case.message);
-        status.set_description(format!("{message}\n{}", xml_text(&case.command)));
+        let whole = xml_lines(&clipped(&case.message, SENTENCE_MAX));
+        status.set_description(format!("{whole}\n{}", xml_text(&case.command)));
         let kind = match case.open {
             Some(Ruling::Skipped) => "skipped",
             Some(_) => "undecided",
@@ -186,7 +187,7 @@ fn control(control: &ControlResult) -> Case {
     }
 }
 
-/// One case for each cell that the gate covers, or a single case if it covers none.
+/// One case for each cell that the gate covers and for each new defect, or a single case if it covers none.
 fn gate(run: &RunResult, gate: &GateResult) -> Vec<Case> {
     let case = |name: &str, outcome, message: String, command: &str| Case {
         class: gate.rule.clone(),
@@ -196,10 +197,17 @@ fn gate(run: &RunResult, gate: &GateResult) -> Vec<Case> {
         message,
         command: run.command_here(command),
     };
-    let details = gate.details.iter().map(|detail| {
+    let details = gate.details.iter().flat_map(|detail| {
         let GateDetail { cell, outcome, measured, allowed, command } = detail;
+        let defects = audit::gated::defects(run, gate, cell, Lang::En);
+        if *outcome == GateOutcome::Fail && !defects.is_empty() {
+            let named = |[name, fix]: [String; 2]| {
+                case(&format!("{cell}: {name}"), *outcome, format!("{name}. {fix}"), command)
+            };
+            return defects.into_iter().map(named).collect();
+        }
         let why = cause(run, gate, detail, Lang::En);
-        case(cell, *outcome, format!("{measured}, allowed {allowed}{why}"), command)
+        vec![case(cell, *outcome, format!("{measured}, allowed {allowed}{why}"), command)]
     });
 
     let passed =

@@ -3,6 +3,7 @@
 use std::io;
 
 use itertools::Itertools;
+use results::gate::{Gate, is_metric};
 use results::run::decision::Decision;
 use text::escape::{SENTENCE_MAX, code, markdown, markdown_clipped};
 use text::grid::markdown_grid;
@@ -16,7 +17,7 @@ use crate::model::{Note, Report};
 use crate::reporter::{Entry, Readable};
 use crate::summary::sheet::Sheet;
 use crate::summary::tables;
-use crate::{audit, choice};
+use crate::{audit, choice, review};
 
 pub(super) const ENTRY: Entry = Entry {
     name: "markdown",
@@ -26,10 +27,36 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
+    let answer = sentence(&report.conclusion.answer);
+    if report.body.is_review(report.run) {
+        return comment(report, &answer, out);
+    }
+    writeln!(out, "# {} ({})\n\n{answer}\n", markdown(report.name), markdown(&report.run.run))?;
+    after_answer(report, out)
+}
+
+/// The comment on a pull request. What is not folded fits one screen.
+fn comment(report: &Report<'_>, answer: &str, out: &mut dyn io::Write) -> io::Result<()> {
+    let Report { run, lang, .. } = *report;
+    writeln!(out, "### {}\n\n{answer}\n", markdown(report.name))?;
+    if let Some(commits) = review::table::commits(run, lang) {
+        writeln!(out, "{}\n", markdown_clipped(&commits, SENTENCE_MAX))?;
+    }
+    if let [head, rows @ ..] = &review::table::rows(run, lang)[..]
+        && !rows.is_empty()
+    {
+        writeln!(out, "{}\n", markdown_grid(head, rows))?;
+    }
+
+    let label = lang.pick("Findings, fixes and all metrics", "发现、修复方法和全部指标");
+    writeln!(out, "<details><summary>{label}</summary>\n\n{}\n", markdown(&run.run))?;
+    after_answer(report, out)?;
+    writeln!(out, "\n</details>")
+}
+
+fn after_answer(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
     let lang = report.lang;
     let conclusion = &report.conclusion;
-    writeln!(out, "# {} ({})\n", markdown(report.name), markdown(&report.run.run))?;
-    writeln!(out, "{}\n", markdown_clipped(&conclusion.answer, SENTENCE_MAX))?;
 
     // Without its details, the answer of a choice can stand alone in a design review.
     let mut is_whole = true;
@@ -67,8 +94,20 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
     Ok(())
 }
 
+/// Escapes `text`, except for the backticks around a gate or a metric. Others may be those of a user.
+fn sentence(text: &str) -> String {
+    const ESCAPED: &str = "\\`";
+    let escaped = markdown_clipped(text, SENTENCE_MAX);
+    let is_code =
+        |span: &&str| !span.contains(['\\', '&']) && (is_metric(span) || Gate::parse(span).is_ok());
+    let spans = escaped.split(ESCAPED).skip(1).step_by(2).filter(is_code);
+    spans.fold(escaped.clone(), |shown, span| {
+        shown.replace(&[ESCAPED, span, ESCAPED].concat(), &code(span))
+    })
+}
+
 fn bullets(sentences: &[String], out: &mut dyn io::Write) -> io::Result<()> {
-    sentences.iter().try_for_each(|it| writeln!(out, "- {}", markdown_clipped(it, SENTENCE_MAX)))
+    sentences.iter().try_for_each(|it| writeln!(out, "- {}", sentence(it)))
 }
 
 fn gates_and_warnings(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {

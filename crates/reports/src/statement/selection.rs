@@ -32,20 +32,48 @@ pub(crate) struct Conclusion {
 impl Conclusion {
     pub(crate) fn of(statements: Vec<Statement<'_>>, scope: &Scope<'_>) -> Self {
         let lang = scope.lang;
-        let mut ranked = merged(statements, scope);
-        ranked.order_by(|one, other| {
-            let key = |it: &Statement<'_>| (Reverse(it.outcome), it.kind);
-            let severity = |it: &Statement<'_>| it.severity.unwrap_or(f64::INFINITY);
-            key(one).cmp(&key(other)).then(severity(other).total_cmp(&severity(one)))
-        });
-        keep_most_severe(&mut ranked);
-
-        let chosen = choose(&ranked, lang);
-        let mut conclusion = Self {
-            outcome: ranked.first().and_then(|first| first.outcome),
-            answer: unspaced(&paragraph(&ranked, &chosen, lang)),
-            ..Self::default()
+        let ranked = ranked(statements, scope);
+        let first = ranked.first();
+        let lead = match first.map(|first| (first.outcome, first.kind)) {
+            Some((Some(GateOutcome::Fail), _)) => lang.pick("No: ", "不满足："),
+            Some((Some(GateOutcome::NoData), _)) => lang.pick("Unknown: ", "无法判定："),
+            // Before a gate that passes, "Yes" would seem to answer "Is it slower?".
+            Some((Some(GateOutcome::Pass), Kind::Capacity)) => lang.pick("Yes: ", "满足："),
+            _ => "",
         };
+        let outcome = first.and_then(|first| first.outcome);
+        Self { outcome, ..Self::answering(lead, ranked, scope) }
+    }
+
+    /// That of a CI job with this `outcome`. Its answer has only the `reasons`, in their order but with
+    /// the failures first.
+    pub(crate) fn of_job<'r>(
+        outcome: GateOutcome,
+        reasons: Vec<Statement<'r>>,
+        others: Vec<Statement<'r>>,
+        scope: &Scope<'_>,
+    ) -> Self {
+        let lead = match outcome {
+            GateOutcome::Fail => scope.lang.pick("Failed: ", "未通过："),
+            GateOutcome::NoData => scope.lang.pick("Incomplete: ", "未完成："),
+            GateOutcome::Pass | GateOutcome::NotTested => scope.lang.pick("Passed. ", "通过。"),
+        };
+        let mut reasons = merged(reasons, scope);
+        reasons.order_by_key(|it| Reverse(it.outcome));
+
+        let mut conclusion =
+            Self { outcome: Some(outcome), ..Self::answering(lead, reasons, scope) };
+        for statement in ranked(others, scope) {
+            conclusion.place(statement, None, scope);
+        }
+        conclusion
+    }
+
+    /// Begins the answer with `lead`, and fills it from the `ranked` statements.
+    fn answering(lead: &str, ranked: Vec<Statement<'_>>, scope: &Scope<'_>) -> Self {
+        let paragraph = |chosen: &[Option<usize>]| paragraph(lead, &ranked, chosen, scope.lang);
+        let chosen = choose(&ranked, paragraph);
+        let mut conclusion = Self { answer: unspaced(&paragraph(&chosen)), ..Self::default() };
         for (statement, wording) in ranked.into_iter().zip(chosen) {
             conclusion.place(statement, wording, scope);
         }
@@ -72,6 +100,18 @@ impl Conclusion {
         };
         place.extend(lines.iter().map(|line| unspaced(line)));
     }
+}
+
+/// The merged `statements`, the needs that are not met first.
+fn ranked<'r>(statements: Vec<Statement<'r>>, scope: &Scope<'_>) -> Vec<Statement<'r>> {
+    let mut ranked = merged(statements, scope);
+    ranked.order_by(|one, other| {
+        let key = |it: &Statement<'_>| (Reverse(it.outcome), it.kind);
+        let severity = |it: &Statement<'_>| it.severity.unwrap_or(f64::INFINITY);
+        key(one).cmp(&key(other)).then(severity(other).total_cmp(&severity(one)))
+    });
+    keep_most_severe(&mut ranked);
+    ranked
 }
 
 /// Merges equal `statements`, and gives each clause the names of its cells. A merged statement
@@ -121,14 +161,17 @@ fn keep_most_severe(ranked: &mut [Statement<'_>]) {
 
 /// The wording that the answer has of each statement. The decisive ones begin with their shortest,
 /// and take turns at growing. The others fill the rest.
-fn choose(ranked: &[Statement<'_>], lang: Lang) -> Vec<Option<usize>> {
+fn choose(
+    ranked: &[Statement<'_>],
+    paragraph: impl Fn(&[Option<usize>]) -> String,
+) -> Vec<Option<usize>> {
     let shortest =
         |it: &Statement<'_>| (it.kind.weight() == Weight::Decisive).then(|| it.wordings.len() - 1);
     let mut chosen = ranked.iter().map(shortest).collect_vec();
     let mut attempt = |at: usize, wording: usize| {
         let before = chosen[at].replace(wording);
         if words(&ranked[at].wordings[wording]) > WORDING_WORDS_MAX
-            || words(&paragraph(ranked, &chosen, lang)) > ANSWER_WORDS_MAX
+            || words(&paragraph(&chosen)) > ANSWER_WORDS_MAX
         {
             chosen[at] = before;
         }
@@ -150,17 +193,10 @@ fn choose(ranked: &[Statement<'_>], lang: Lang) -> Vec<Option<usize>> {
     chosen
 }
 
-/// The `chosen` wordings, after the word that says whether the needs are met.
-fn paragraph(ranked: &[Statement<'_>], chosen: &[Option<usize>], lang: Lang) -> String {
+/// The `chosen` wordings, after their `lead`.
+fn paragraph(lead: &str, ranked: &[Statement<'_>], chosen: &[Option<usize>], lang: Lang) -> String {
     let wordings = ranked.iter().zip(chosen).filter_map(|(it, at)| Some(&it.wordings[(*at)?]));
     let text = wordings.unique().join(lang.space());
-
-    let lead = match ranked.first().map(|first| (first.outcome, first.kind)) {
-        Some((Some(GateOutcome::Fail), _)) => lang.pick("No: ", "不满足："),
-        Some((Some(GateOutcome::NoData), _)) => lang.pick("Unknown: ", "无法判定："),
-        // Before a gate that passes, "Yes" would seem to answer "Is it slower?".
-        Some((Some(GateOutcome::Pass), Kind::Capacity)) => lang.pick("Yes: ", "满足："),
-        _ => return text,
-    };
-    lead.to_owned() + &uncapitalised(&text)
+    let text = if lead.ends_with(lang.colon()) { uncapitalised(&text) } else { text };
+    [lead, &text].concat().trim_end().to_owned()
 }

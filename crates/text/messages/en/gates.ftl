@@ -165,3 +165,5 @@ metric-single-tick = no tick followed another within a trial; lengthen `measure`
 metric-no-job = only `scheduled-job` has ticks to miss
 plan-window-too-short = a window of { $window } may not hold a whole expiry, quota or tick of { $workload }; with `run`, set `measure: { $needed }` or more
 plan-hold-beyond-tick = a run keeps its lock for { $hold }, but the job is due every { $every }, so it will miss ticks; shorten `work` or `lock-at-least-for`
+trend-no-values = no run has a value of { $metric }, so --max-loss fails
+trend-loss = { $metric } of { $cell } has become worse by { $count }%, and --max-loss allows { $count_allowed }%

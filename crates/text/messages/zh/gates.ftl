@@ -155,3 +155,5 @@ metric-single-tick = 同一轮内没有连续的两次调度；请加长 `measur
 metric-no-job = 只有 `scheduled-job` 才会漏执行
 plan-window-too-short = { $window } 的测量窗口可能容不下 { $workload } 一次完整的过期、配额周期或调度；请在使用 `run` 时设置 `measure: { $needed }` 或更长
 plan-hold-beyond-tick = 每次执行持锁 { $hold }，而任务每 { $every } 调度一次，因此会漏执行；请缩短 `work` 或 `lock-at-least-for`
+trend-no-values = 没有任何一次运行有 { $metric } 的值，因此 --max-loss 未通过
+trend-loss = { $cell } 的 { $metric } 变差了 { $count }%，而 --max-loss 允许 { $count_allowed }%

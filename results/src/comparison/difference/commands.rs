@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use history::timeline::meaning::SCRIPTS;
 use itertools::Itertools as _;
 use text::lang::{Lang, tr};
 use text::order::Ordered;
@@ -33,6 +34,17 @@ pub(crate) fn changes(base: &CellResult, candidate: &CellResult) -> Option<Vec<C
     });
     let largest_first = |a: &CommandChange, b: &CommandChange| size(b).total_cmp(&size(a));
     Some(each.filter(exceeds_noise).ordered_by(largest_first).collect())
+}
+
+/// The commands of `candidate`, if it runs no script and `base` does. Each is then a round trip.
+pub(super) fn unscripted(base: &CellResult, candidate: &CellResult) -> Option<Vec<String>> {
+    let frequent = |cell| {
+        let commands = own_commands(cell)?.iter().filter(|(_, count)| **count >= CHANGE_MIN);
+        Some(commands.map(|(name, _)| name.clone()).collect_vec())
+    };
+    let has_script = |names: &[String]| names.iter().any(|name| SCRIPTS.contains(&name.as_str()));
+    let names = frequent(candidate)?;
+    (has_script(&frequent(base)?) && !has_script(&names)).then_some(names)
 }
 
 fn own_commands(cell: &CellResult) -> Option<&BTreeMap<String, f64>> {

@@ -37,9 +37,20 @@ pub fn difference(
     }
 
     let parts = ratio.and_then(|ratio| time::changed_parts(base, candidate, metric, ratio));
+    let mut commands = commands::changes(base, candidate).unwrap_or_default();
+
+    // More commands explain a higher cost or a lower speed, and fewer the reverse.
+    let measured = || Some(metric.measure(candidate)? / metric.measure(base)?);
+    let ratio = ratio.or_else(measured).filter(|ratio| ratio.ln().abs() > time::EFFECT_MIN);
+    let is_worse = ratio.map(|ratio| (ratio < 1.0) == metric.more_is_better());
+    commands.retain(|it| is_worse.is_none_or(|worse| worse == (it.candidate > it.base)));
+
+    let has_more_trips = metric == Metric::RoundTrips && is_worse == Some(true);
+    let unscripted = has_more_trips.then(|| commands::unscripted(base, candidate)).flatten();
     Difference {
         parts: parts.unwrap_or_default(),
-        commands: commands::changes(base, candidate).unwrap_or_default(),
+        commands,
+        unscripted: unscripted.unwrap_or_default(),
     }
     .non_empty()
 }
@@ -97,5 +108,5 @@ fn explanation(change: &Change, base: &CellResult, candidate: &CellResult) -> Op
         return None;
     }
     let parts = time::changed_parts(base, candidate, metric, change.ratio?)?;
-    Some(Difference { parts, commands: Vec::new() })
+    Some(Difference { parts, ..Difference::default() })
 }

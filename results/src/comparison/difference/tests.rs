@@ -123,7 +123,14 @@ fn changed_commands_are_named_and_noise_is_not() {
     set_commands(&mut candidate, &[("EVAL", 12.1), ("HGET", 11.0), ("WAIT", 1.0)]);
     assert_eq!(
         said(&base, &candidate, "cost.commands", 0.6).unwrap(),
-        "an acquisition runs 19.3 fewer EVAL, 1 more HGET"
+        "an acquisition runs 19.3 fewer EVAL"
+    );
+    assert_eq!(said(&base, &candidate, "served", 0.6).unwrap(), "an acquisition runs 1 more HGET");
+
+    set_commands(&mut candidate, &[("DEL", 1.0), ("GET", 1.0), ("PING", 0.01), ("SETNX", 1.0)]);
+    assert_eq!(
+        said(&base, &candidate, "cost.round-trips", 2.0).unwrap(),
+        "DEL, GET, SETNX are now requests of their own, in place of scripts"
     );
 
     edit(&mut base, |account| account.evidence.commands_shared = true);

@@ -25,7 +25,7 @@ const NAMED_SHARE_MIN: f64 = 0.3;
 /// The most parts that are named for a change.
 const NAMED_MAX: usize = 2;
 /// A relative change of a metric below this needs no explanation.
-const EFFECT_MIN: f64 = 0.02;
+pub(super) const EFFECT_MIN: f64 = 0.02;
 /// Under open-loop load a queue amplifies its source, so a relative change of the source by this
 /// much explains any change of latency.
 const AMPLIFIED_CHANGE: f64 = 0.1;

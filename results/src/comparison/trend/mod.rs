@@ -1,21 +1,23 @@
-//! One metric over a series of runs: its change points, and changes of set-up that may explain
+//! One metric over a series of runs: its steps and drifts, and the commits and changes of set-up that may explain
 //! them.
 //!
-//! [`trend()`] builds one [`Series`] for each cell and finds its shifts with
-//! `stats::change_points`. `story` renders the result as text, and `picture` as SVG.
+//! [`trend()`] builds one [`Series`] for each cell and finds its changes with
+//! `stats::drift`. `story` renders the result as text, and `picture` as SVG.
 
 pub mod picture;
 pub mod story;
 
 use serde::Serialize;
+use text::escape::plain;
 use text::lang::{Lang, tr};
 use text::quantity::quantity;
 
 use crate::comparison::differences;
 use crate::evidence::Question;
 use crate::run::metric::Metric;
+use crate::run::scenario::Commit;
 use crate::run::{CellResult, RunResult};
-use crate::stats::change_points::change_points;
+use crate::stats::drift::steps_and_slopes;
 
 /// A metric over a series of runs.
 #[derive(Debug, Clone, PartialEq, Serialize)]
@@ -26,6 +28,8 @@ pub struct Trend {
     pub metric: String,
     /// Ids of the runs, in the order in which they were given.
     pub runs: Vec<String>,
+    /// The commit that each run has measured, if that is known.
+    pub commits: Vec<Option<Commit>>,
     /// One series for each cell that appears in any run.
     pub cells: Vec<Series>,
     /// The runs that are not comparable with their predecessor.
@@ -44,6 +48,18 @@ pub struct Series {
     pub values: Vec<Option<f64>>,
     /// Its change points.
     pub changes: Vec<Shift>,
+    /// Its steady changes, which lie between those.
+    pub drifts: Vec<Drift>,
+}
+
+/// A steady change of the metric over several runs.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+pub struct Drift {
+    /// Index of its last run.
+    pub last_run: usize,
+    /// Its first run, and the fitted line at both.
+    #[serde(flatten)]
+    pub shift: Shift,
 }
 
 /// A change point: a shift in the level of the metric.
@@ -90,6 +106,7 @@ pub fn trend(metric: &str, runs: &[RunResult]) -> Option<Trend> {
         format: 1,
         metric: metric.to_owned(),
         runs: runs.iter().map(|run| run.run.clone()).collect(),
+        commits: runs.iter().map(|run| run.scenario.invocation.head.clone()).collect(),
         cells: ids.into_iter().map(|id| Series::of(measure, id, runs)).collect(),
         breaks: breaks.collect(),
         measure: Some(measure),
@@ -97,6 +114,57 @@ pub fn trend(metric: &str, runs: &[RunResult]) -> Option<Trend> {
 }
 
 impl Trend {
+    /// Whether any run has a value.
+    pub fn has_values(&self) -> bool {
+        self.cells.iter().flat_map(|series| &series.values).any(Option::is_some)
+    }
+
+    /// The cell that its steps and drifts have left furthest behind an earlier level, with that loss as a share.
+    pub fn largest_loss(&self) -> Option<(&str, f64)> {
+        let sign = if self.measure?.more_is_better() { 1.0 } else { -1.0 };
+        let losses = self.cells.iter().filter_map(|series| {
+            let drifts = series.drifts.iter().map(|drift| (drift.last_run, &drift.shift));
+            let all = series.changes.iter().map(|shift| (shift.run, shift)).chain(drifts);
+            let now = all.clone().max_by_key(|(last_run, _)| *last_run)?.1.after;
+            let losses = all.map(|(_, shift)| sign * (shift.before - now) / shift.before.abs());
+            Some((&*series.cell, losses.reduce(f64::max).filter(|loss| *loss > 0.0)?))
+        });
+        losses.max_by(|one, other| one.1.total_cmp(&other.1))
+    }
+
+    /// The name of the `run` with this index, and its commit.
+    fn name(&self, run: usize, lang: Lang) -> String {
+        let commit = self.commits[run].as_ref().map(|commit| commit.label(lang));
+        let commit = commit.map_or_default(|it| tr!(lang, " ({it})", "（{it}）"));
+        plain(&self.runs[run]) + &plain(&commit)
+    }
+
+    /// A clause for each step and each drift of `series`, or one that it has none.
+    fn changes(&self, series: &Series, lang: Lang) -> Vec<String> {
+        let steps = series.changes.iter().map(|shift| {
+            let (run, change) = (self.name(shift.run, lang), shift.describe(self, lang));
+            let earlier = series.values[..shift.run].iter().rposition(Option::is_some);
+            let earlier = earlier.and_then(|run| self.commits[run].as_ref());
+            let earlier = earlier.map(|commit| plain(Commit::abbreviate(&commit.hash)));
+            let earlier = earlier.map_or_default(|it| {
+                tr!(lang, "; the run before measured {it}", "；上一次运行测量的是 {it}")
+            });
+            tr!(lang, "from {run} on {change}{earlier}", "自 {run} 起{change}{earlier}")
+        });
+        let drifts = series.drifts.iter().map(|Drift { last_run, shift }| {
+            let [first, last] = [shift.run, *last_run].map(|run| self.name(run, lang));
+            let change = shift.describe(self, lang);
+            tr!(
+                lang,
+                "from {first} to {last} steadily {change}",
+                "从 {first} 到 {last} 持续{change}"
+            )
+        });
+
+        let all: Vec<String> = steps.chain(drifts).collect();
+        if all.is_empty() { vec![tr!(lang, "no change detected", "未检出变化")] } else { all }
+    }
+
     fn title(&self, lang: Lang) -> String {
         let metric = &self.metric;
         let count = self.runs.len();
@@ -122,14 +190,18 @@ impl Series {
         let known: Vec<(usize, f64)> =
             values.iter().enumerate().filter_map(|(run, value)| Some((run, (*value)?))).collect();
         let levels: Vec<f64> = known.iter().map(|(_, value)| *value).collect();
-        let changes = change_points(&levels).into_iter().map(|point| Shift {
-            run: known[point.index].0,
-            before: point.before,
-            after: point.after,
-            p: point.p,
-            worse: (point.after < point.before) == measure.more_is_better(),
+        let shift = |index: usize, [before, after]: [f64; 2], p| {
+            let worse = (after < before) == measure.more_is_better();
+            Shift { run: known[index].0, before, after, p, worse }
+        };
+
+        let (steps, slopes) = steps_and_slopes(&levels);
+        let changes = steps.iter().map(|it| shift(it.index, [it.before, it.after], it.p));
+        let drifts = slopes.iter().map(|it| Drift {
+            last_run: known[it.values.end - 1].0,
+            shift: shift(it.values.start, it.ends, it.p),
         });
-        Self { cell: id.to_owned(), changes: changes.collect(), values }
+        Self { cell: id.to_owned(), changes: changes.collect(), drifts: drifts.collect(), values }
     }
 }
 

@@ -5,7 +5,7 @@ use text::lang::{Lang, tr};
 use text::svg::{Attributes, Px, Svg};
 
 use super::story::range;
-use super::{Series, Trend};
+use super::{Drift, Series, Trend};
 
 const WIDTH: f64 = 1000.0;
 const MARGIN: f64 = 28.0;
@@ -132,16 +132,13 @@ fn changes(svg: &mut Svg, trend: &Trend, series: &Series, frame: &Frame, lang: L
         svg.line(class, (x, frame.top), (x, frame.top + CHART));
     }
 
-    let descriptions: Vec<String> = series
-        .changes
-        .iter()
-        .map(|shift| format!("{} {}", plain(&trend.runs[shift.run]), shift.describe(trend, lang)))
-        .collect();
-    let words = if descriptions.is_empty() {
-        tr!(lang, "no change detected", "未检出变化")
-    } else {
-        descriptions.join(lang.pick("; ", "；"))
-    };
+    for Drift { last_run, shift } in &series.drifts {
+        let class = if shift.worse { "worse" } else { "better" };
+        let start = (frame.x(shift.run), frame.y(shift.before));
+        svg.line(class, start, (frame.x(*last_run), frame.y(shift.after)));
+    }
+
+    let words = trend.changes(series, lang).join(lang.pick("; ", "；"));
     svg.text("faint", (LEFT, frame.top + CHART + 16.0), &words);
 }
 
@@ -173,6 +170,7 @@ impl Frame {
         } else {
             0.5
         };
-        self.top + CHART - 8.0 - share * (CHART - 16.0)
+        // A fitted line can end beyond the values.
+        self.top + CHART - 8.0 - share.clamp(0.0, 1.0) * (CHART - 16.0)
     }
 }

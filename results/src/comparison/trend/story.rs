@@ -34,9 +34,9 @@ pub fn text(trend: &Trend, lang: Lang) -> String {
     lines.push(String::new());
     lines.push(tr!(
         lang,
-        "a change is a level shift with p < {P_MAX} in a t-test (E-divisive means); \
+        "a change is a step (E-divisive means) or a slope with p < {P_MAX} in a t-test; \
          if the run is not comparable with the previous one, the different setup may be the cause",
-        "变化指 t 检验中 p < {P_MAX} 的水平跃变（E-divisive means）；\
+        "变化指 t 检验中 p < {P_MAX} 的阶跃（E-divisive means）或斜率；\
          若该次运行与上一次不可比，变化可能来自配置差异"
     ));
     lines.join("\n") + "\n"
@@ -64,14 +64,7 @@ fn cell(trend: &Trend, series: &Series, lang: Lang) -> Vec<String> {
         "  {heights}  {low} 至 {high}，共 {count} 个值"
     )];
 
-    if series.changes.is_empty() {
-        lines.push(tr!(lang, "  no change detected", "  未检出变化"));
-    }
-    for shift in &series.changes {
-        let run = plain(&trend.runs[shift.run]);
-        let change = shift.describe(trend, lang);
-        lines.push(tr!(lang, "  from {run} on {change}", "  自 {run} 起{change}"));
-    }
+    lines.extend(trend.changes(series, lang).iter().map(|change| format!("  {change}")));
     lines
 }
 

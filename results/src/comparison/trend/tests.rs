@@ -42,6 +42,35 @@ fn a_fall_is_told_and_drawn_where_it_was() {
 }
 
 #[test]
+fn a_steady_fall_is_a_drift_between_two_commits() {
+    let holds = [100, 104, 108, 112, 117, 122, 127, 132, 137, 142, 148, 154];
+    let mut runs = runs(&holds.map(|hold: u32| 4_000.0 / f64::from(hold)));
+    for (run, number) in runs.iter_mut().zip(1..) {
+        let (hash, subject) = (format!("{number:x}").repeat(40), format!("change {number}"));
+        run.scenario.invocation.head = Some(Commit { hash, subject, modified: false });
+    }
+    let trend = trend("throughput", &runs).expect("it is a metric");
+    let told = "from run-00 (1111111111 \"change 1\") to run-11 (cccccccccc \"change 12\") steadily \
+                worse: 39.5/s -> 25.5/s (-35.";
+    assert!(text(&trend, Lang::En).contains(told), "{}", text(&trend, Lang::En));
+    assert_eq!(trend.cells[0].changes, []);
+    assert!((0.35..0.36).contains(&trend.largest_loss().unwrap().1));
+}
+
+#[test]
+fn a_loss_counts_until_it_is_made_up() {
+    let loss = |levels: &[f64]| {
+        let values: Vec<f64> = levels.iter().flat_map(|level| steady(*level, 8)).collect();
+        let trend = trend("throughput", &runs(&values)).expect("it is a metric");
+        trend.largest_loss().map_or(0.0, |(_, loss)| (loss * 100.0).round())
+    };
+    assert_eq!(
+        [loss(&[1e3, 900.0, 800.0]), loss(&[1e3, 800.0, 1e3]), loss(&[800.0, 1e3])],
+        [20.0, 0.0, 0.0]
+    );
+}
+
+#[test]
 fn unmeasured_or_untrusted_run_has_no_value() {
     let mut runs = runs(&[1000.0, 1001.0, 999.0]);
     runs[1].trusted = false;

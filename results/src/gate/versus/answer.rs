@@ -109,9 +109,15 @@ impl Question<'_> {
 
         let is_beyond =
             |ratio| if figure.better == Better::More { ratio < limit } else { ratio > limit };
+        // Among many cells, one interval would exclude a ratio by chance.
+        let ratios = figure.ratios(pair.base, pair.candidate).filter(|_| is_paired);
+        let excludes = |ratio| {
+            !(low..=high).contains(&ratio)
+                && ratios.is_none_or(|it| it.excludes(ratio, self.sides.pairs.len()))
+        };
         let ruling = match [low, high].map(is_beyond) {
             [false, false] => Ruling::Within,
-            [true, true] => Ruling::Beyond,
+            [true, true] if excludes(limit) => Ruling::Beyond,
             _ => Ruling::Undecided,
         };
 
@@ -119,8 +125,9 @@ impl Question<'_> {
         // cause.
         let outcome = match ruling {
             Ruling::Beyond if is_paired => GateOutcome::Fail,
+            // The loss is no noise, and is likely to exceed the tolerance.
+            _ if is_beyond(estimate) && excludes(1.0) => GateOutcome::NoData,
             Ruling::Undecided if self.run.scenario.strict == Some(true) => GateOutcome::NoData,
-            _ if is_beyond(estimate) => GateOutcome::NoData,
             _ => GateOutcome::Pass,
         };
 

@@ -4,7 +4,8 @@
 //! `violations versus variant base`.
 //!
 //! A metric passes or fails such a rule once its interval lies on one side of the tolerance. Until
-//! then it is undecided. A single violation more than the base fails at once.
+//! then it is undecided, which passes unless the scenario is strict, or the interval excludes no change
+//! and the estimate is beyond the tolerance. A single violation more than the base fails at once.
 //!
 //! Against a saved run, a metric can pass but not fail: a regression may be due to the host, so the
 //! outcome is `no-data`. Uncontended request and command counts are the exception.

@@ -94,7 +94,7 @@ fn compare_agrees_with_the_rule() {
         (slower(0.97), Outcome::Same),
         (slower(0.93), Outcome::Worse),
         (noisy(1.0), Outcome::Same),
-        (noisy(0.85), Outcome::NoData),
+        (noisy(0.85), Outcome::Same),
     ] {
         let run = gated(RULE, &candidate);
         let mut comparison = compare((&run, Some("base")), (&run, Some("new")));
@@ -138,6 +138,26 @@ fn a_rule_for_one_metric_does_not_hide_a_large_regression_of_another() {
         let remarks = align(&mut comparison, &run);
         assert_eq!(Assessed::new(&comparison, &remarks).outcome(), expected);
     }
+}
+
+#[test]
+fn a_loss_that_one_of_many_cells_could_show_by_chance_fails_no_rule() {
+    let outcome = |share: f64, others: &[&str]| {
+        let ratios = [-0.02, 0.0, 0.02, 0.0, 0.0].map(|noise| share + noise);
+        let slow: Vec<_> = STEADY.iter().zip(ratios).map(|(rate, ratio)| rate * ratio).collect();
+        let mut variants = vec![("base", &STEADY[..]), ("slow", &slow)];
+        variants.extend(others.iter().map(|name| (*name, &STEADY[..])));
+        evaluated(RULE, &with(&variants)).outcome
+    };
+    let many = ["a", "b", "c", "d", "e"];
+    assert_eq!(
+        [outcome(0.89, &[]), outcome(0.89, &many)],
+        [GateOutcome::Fail, GateOutcome::NoData]
+    );
+    assert_eq!(
+        [outcome(0.94, &[]), outcome(0.94, &many)],
+        [GateOutcome::NoData, GateOutcome::Pass]
+    );
 }
 
 #[test]
@@ -221,7 +241,7 @@ fn baseline_must_be_a_different_comparable_run() {
         (gate.evaluate(run, &baselines), gate.suspects(run, &baselines))
     };
     let (waiting, suspects) = against(&base, &with(&[("base", &noisy(0.9))]));
-    assert_eq!((waiting.outcome, suspects.len()), (GateOutcome::NoData, 1), "{waiting:#?}");
+    assert_eq!((waiting.outcome, suspects.len()), (GateOutcome::Pass, 1), "{waiting:#?}");
     let (failed, _) = against(&base, &with(&[("base", &[slow.clone(), slow].concat())]));
     assert_eq!(failed.outcome, GateOutcome::NoData, "it may be the machine: {failed:#?}");
     assert!(failed.details[0].measured.contains("at different times"), "{failed:#?}");

@@ -7,6 +7,7 @@ use text::message::text;
 
 use crate::run::changes::{RuleChange, Ruling};
 use crate::run::metric::Metric;
+use crate::run::queries::rule_kind::has_base;
 use crate::run::wording::percent_change;
 use crate::run::{GateOutcome, GateResult, RunResult};
 
@@ -69,6 +70,20 @@ impl RuleChange {
 }
 
 impl RunResult {
+    /// Whether its gates compare a candidate with a base, as those of a pull request do.
+    pub fn tests_change(&self) -> bool {
+        let has_checkout = self.scenario.invocation.base.is_some() && !self.gates.is_empty();
+        has_checkout
+            || self.gates.iter().any(|gate| has_base(&gate.rule))
+            || self.environment.audits.iter().any(|audit| audit.base.is_some())
+    }
+
+    /// Whether its gates give the exit code 1. Missing data is expected in a partial run.
+    pub fn fails_gates(&self) -> bool {
+        let least = if self.partial { GateOutcome::Fail } else { GateOutcome::NoData };
+        self.gates.iter().any(|gate| gate.outcome >= least)
+    }
+
     /// Whether a gate has failed. The exit code is then certain, so an undecided rule gets no further
     /// trials.
     pub fn has_failed_gate(&self) -> bool {

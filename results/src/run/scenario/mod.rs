@@ -7,6 +7,7 @@ pub mod search;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use text::lang::Lang;
 
 use crate::run::advice::Goal;
 use crate::run::scenario::audit::AuditSettings;
@@ -106,6 +107,9 @@ pub struct Invocation {
     /// The commit of `--base`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub base: Option<String>,
+    /// The commit of the current directory.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub head: Option<Commit>,
     /// The path of the original file, if secrets were removed from the saved copy.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub scenario: Option<String>,
@@ -121,6 +125,32 @@ pub struct Invocation {
     /// The flags for the NATS broker.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub flags: Vec<String>,
+}
+
+/// The commit that a run has measured.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Commit {
+    pub hash: String,
+    /// The first line of its message.
+    pub subject: String,
+    /// Whether tracked files differed from it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub modified: bool,
+}
+
+impl Commit {
+    /// The beginning of `hash`, which git and its hosts accept for it.
+    pub fn abbreviate(hash: &str) -> &str {
+        hash.get(..10).unwrap_or(hash)
+    }
+
+    /// Its short hash and its subject.
+    pub fn label(&self, lang: Lang) -> String {
+        let (hash, subject) = (Self::abbreviate(&self.hash), &self.subject);
+        let changes = lang.pick(", with uncommitted changes", "，含未提交的修改");
+        format!("{hash} \"{subject}\"{}", if self.modified { changes } else { "" })
+    }
 }
 
 impl Invocation {

@@ -116,7 +116,7 @@ fn candidates_in_window(window: &[f64]) -> Vec<usize> {
 }
 
 /// Splits `0..length` into segments at `places`.
-fn segments(places: &[usize], length: usize) -> Vec<Range<usize>> {
+pub(crate) fn segments(places: &[usize], length: usize) -> Vec<Range<usize>> {
     let begins = std::iter::once(0).chain(places.iter().copied());
     let ends = places.iter().copied().chain([length]);
     begins.zip(ends).map(|(begin, end)| begin..end).collect()

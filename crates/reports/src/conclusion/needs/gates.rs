@@ -43,7 +43,7 @@ pub(crate) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
 }
 
 /// Names those of `gates` that have this `outcome`, with their cells and reasons as far as they fit.
-fn unmet<'r>(
+pub(crate) fn unmet<'r>(
     scope: &Scope<'r>,
     gates: &[&GateResult],
     outcome: GateOutcome,

@@ -1,6 +1,6 @@
 //! Whether a run can answer at all, and whether it meets the needs that its scenario states.
 
-pub(super) mod gates;
+pub(crate) mod gates;
 pub(super) mod slo;
 
 use results::run::GateOutcome;

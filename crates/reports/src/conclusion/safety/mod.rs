@@ -23,7 +23,7 @@ enum Depth {
     Reasons,
 }
 
-pub(super) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
+pub(crate) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
     let healthy = scope.only(|cell| !cell.head.has_fault());
     let faulted = scope.only(|cell| cell.head.has_fault());
 

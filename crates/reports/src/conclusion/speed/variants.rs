@@ -1,11 +1,10 @@
-//! How much a candidate differs from its base: as a gate measured it, or else as `lockbench compare`
-//! gives it for each variant against the first.
+//! How much each variant differs from the first, as `lockbench compare` gives it, unless a gate has measured
+//! that.
 
 use itertools::Itertools as _;
 use results::comparison::difference::difference;
 use results::comparison::hidden_waits::p99_hides_waits;
 use results::comparison::{CellChange, Change, PAIRS_MIN, compare};
-use results::run::changes::{RuleChange, Ruling};
 use results::run::metric::Metric;
 use results::run::queries::serving::SERVED;
 use results::run::wording::percent_change;
@@ -20,33 +19,13 @@ use crate::warnings::many_failed;
 
 pub(super) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
     let run = scope.run;
-    let changes = run.gates.iter().flat_map(|gate| run.changes_of(gate));
-    let gated = changes.filter(|change| change.interval.is_some()).collect_vec();
-    let mut all = gated.iter().filter_map(|change| of_gate(scope, change)).collect_vec();
+    let gated = run.changes.iter().filter(|change| change.interval.is_some()).collect_vec();
 
     let mut variants = run.cells.iter().filter_map(|cell| cell.head.variant.as_deref()).unique();
     let first = variants.next();
     let pairs = variants.flat_map(|variant| compare((run, first), (run, Some(variant))).cells);
     let ungated = pairs.filter(|pair| gated.iter().all(|change| change.cell != pair.candidate));
-    all.extend(ungated.filter_map(|pair| of_pair(scope, &pair)));
-    all
-}
-
-/// What explains a `change` beyond the tolerance, or how large one within it is.
-fn of_gate<'r>(scope: &Scope<'r>, change: &RuleChange) -> Option<Statement<'r>> {
-    let lang = scope.lang;
-    let cell = scope.cells.iter().find(|cell| cell.head.id == change.cell)?;
-    let (metric, _) = Metric::of_rule(&change.rule)?;
-    let size = lang.show(&change.summary());
-    let (kind, clause) = match (&change.difference, change.ruling) {
-        (Some(difference), Ruling::Beyond) => (Kind::Change, difference.show(lang)),
-        (_, ruling) => (
-            if ruling == Ruling::Within { Kind::Change } else { Kind::Detail },
-            tr!(lang, "`{metric}` changed by {size}", "`{metric}` 的变化为 {size}"),
-        ),
-    };
-    let used_tolerance = (change.ratio? - 1.0) / (change.limit? - 1.0);
-    Some(Statement::clause(kind, cell, clause + lang.stop()).with_severity(used_tolerance))
+    ungated.filter_map(|pair| of_pair(scope, &pair)).collect()
 }
 
 /// The change of a `pair` whose cells are both eligible for a ranking.

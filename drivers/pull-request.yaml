@@ -11,7 +11,7 @@ workloads: [lock-only: { keys: 4, hold: 2ms }]
 clients: { instances: 2, workers: 2 }
 warmup: 500ms
 measure: 2s
-server-warmup: 15s  # a third of it for each new JVM
+server-warmup: 15s  # for a JVM; each new one gets a third
 budget: 1m  # for further trials
 variants:
   base:
@@ -19,7 +19,6 @@ variants:
       - external: { <<: *lock, command: ["base/my-lock/run"] }
   candidate: {}
 gates:
-  - violations == 0
   - new-defects == 0  # audits the lock under faults
   - versus: { variant: base }
     served: -10%
