@@ -9,7 +9,7 @@ use plan::resolved::ResolvedCell;
 use plan::{Cell, Plan};
 use results::audit::policy::{Acceptance, Policy};
 use results::gate::versus::Base;
-use results::gate::{AUDIT_GATE, DEFAULT_BASE, Gate};
+use results::gate::{AUDIT_GATE, Gate};
 use results::run::cell::CellHead;
 use results::run::cell::workload::audit_label;
 use results::run::scenario::audit::{AuditSettings, Gated};
@@ -23,6 +23,9 @@ use crate::run::audits::{Audit, Audits};
 use crate::scenario::Scenario;
 use crate::scenario::locks_only::{omitted_versions, variant_names};
 use crate::scenario::syntax::diagnostic::Source;
+
+/// The variant that an audit compares with, unless a rule names another.
+const DEFAULT_BASE: &str = "base";
 
 /// The locks of a scenario with the load of an audit, and the findings that it accepts.
 pub(super) struct Draft {

@@ -35,6 +35,14 @@ pub(crate) fn counterparts<'p>(plan: &'p Plan, cell: &Cell) -> impl Iterator<Ite
     cells(plan).into_iter().filter(is_counterpart)
 }
 
+/// Whether `cell` tests an application, and a rule compares its hold or its round trips.
+pub(crate) fn compares_request_cost(plan: &Plan, cell: &Cell) -> bool {
+    let gates = plan.gates.iter().flat_map(|rule| Gate::parse(rule));
+    let mut ids =
+        gates.filter(Gate::compares_request_cost).flat_map(|it| compared_cells(&it, plan));
+    cell.head.is_application() && ids.any(|id| id == cell.head.id)
+}
+
 /// The ids of the cells that `gate` checks, and of their base cells in the same plan.
 fn compared_cells<'p>(gate: &Gate, plan: &'p Plan) -> Vec<&'p str> {
     let base = match gate.base() {

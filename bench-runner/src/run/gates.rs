@@ -148,7 +148,8 @@ pub(crate) fn applied_rules(plan: &Plan) -> Vec<String> {
     let mut cells =
         plan.cells.iter().map(|it| CellResult::empty(it.head.clone(), it.counted.clone()));
     let has_safety = !stated.is_empty()
-        && Gate::safety_beside(&stated).is_ok_and(|gate| cells.any(|cell| gate.applies_to(&cell)));
+        && Gate::safety_beside(&stated)
+            .is_ok_and(|gate| cells.any(|cell| gate.applies_to(&cell, &[])));
     plan.gates.iter().cloned().chain(has_safety.then(|| DEFAULT_GATE.to_owned())).collect()
 }
 

@@ -386,22 +386,10 @@ pub(crate) fn exit(run: &RunResult) -> Exit {
     if run.partial {
         exit = exit.or(Exit::Partial);
     }
-
-    let has_failed = match run.choice.as_ref() {
-        // The gates of a choice are meant to fail for some of its candidates.
-        Some(choice) => {
-            !run.partial && (choice.recommended.is_none() || !choice.skipped_gates.is_empty())
-        }
-        None => run.fails_gates() || run.fails_audit(),
-    };
-    if has_failed {
+    if run.fails_requirements() {
         exit = exit.or(Exit::Gate);
     }
-
-    // A control is a strategy whose verdict is known in advance. Any run fails if a control got the
-    // opposite verdict. A complete run also fails if a control has no definite verdict, or if the
-    // run's own records are inconsistent.
-    if run.controls.iter().any(ControlResult::wrong) || (!run.trusted && !run.partial) {
+    if run.fails_own_checks() {
         exit = exit.or(Exit::Environment);
     }
     exit

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use agents::ceilings::guard::Guard;
 use anyhow::Result;
+use history::http::hold::RequestCost;
 use history::http::record::Unloaded;
 use itertools::Itertools as _;
 use nix::sys::signal::Signal;
@@ -15,6 +16,7 @@ use plan::Plan;
 use proxy::recording::Recording;
 use strategies::application::Application;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
+use system::process::Process;
 use text::message::{Message, text};
 
 use crate::account::Account;
@@ -35,6 +37,8 @@ pub struct Applications {
     pub recording: Option<Arc<Recording>>,
     /// What single requests have shown of each cell that was timed without load.
     pub unloaded: BTreeMap<String, Unloaded>,
+    /// What they have cost before the latest trial of each cell in which a rule compares that.
+    pub costs: BTreeMap<String, RequestCost>,
     pub schemas: Loaded,
     /// The backends that lockbench has started.
     pub managed: Vec<BackendKind>,
@@ -183,6 +187,12 @@ impl Running {
         silent
             .filter(|(count, _)| *count == self.instances.len())
             .map(|(_, kind)| text!("app-backend-unused", name = kind.name()))
+    }
+
+    /// The processes of all instances.
+    pub fn pids(&self) -> Vec<u32> {
+        let groups = self.instances.iter().filter_map(Instance::group);
+        groups.flat_map(Process::members).map(i32::unsigned_abs).collect()
     }
 
     /// The base URL of each instance.

@@ -220,17 +220,11 @@ pub(super) fn cause(run: &RunResult, gate: &GateResult, detail: &GateDetail, lan
 
 pub(super) fn gate<'r>(run: &RunResult, result: &'r GateResult, lang: Lang) -> Gate<'r> {
     let changes = run.changes_of(result);
-    let outcome = match result.outcome {
-        GateOutcome::Pass => lang.pick("pass", "通过"),
-        GateOutcome::NotTested => lang.pick("not tested", "未测试"),
-        GateOutcome::Fail => lang.pick("FAIL", "失败"),
-        GateOutcome::NoData => lang.pick("NO DATA", "无数据"),
-    };
-    let open = open_label(result, &changes, lang);
+    let open = result.unearned(&changes);
     Gate {
         passed: result.outcome == GateOutcome::Pass && open.is_none(),
         is_open: open.is_some() || result.outcome == GateOutcome::NotTested,
-        outcome: open.unwrap_or(outcome),
+        outcome: result_label(result.outcome, open, lang),
         rule: &result.rule,
         notes: notes(run, result, &changes, lang),
         plots: changes.iter().filter_map(|change| Plot::of(change, &changes)).collect(),
@@ -305,21 +299,29 @@ fn accepted(result: &GateResult, changes: &[RuleChange], lang: Lang) -> Vec<Stri
     passing.ordered_by_key(|change| change.ruling != Ruling::Undecided).map(line).collect()
 }
 
-/// The label of a gate that has the outcome `pass` although it is undecided or skipped; `None` for
-/// any other gate.
-fn open_label(result: &GateResult, changes: &[RuleChange], lang: Lang) -> Option<&'static str> {
-    let is_skipped = result.unearned(changes)? == Ruling::Skipped;
-    Some(if is_skipped {
-        lang.pick("skipped", "已跳过")
-    } else {
-        lang.pick("undecided", "尚无定论")
-    })
+/// The label of `outcome`, or of the `open` ruling that alone lets it pass.
+pub(super) const fn result_label(
+    outcome: GateOutcome,
+    open: Option<Ruling>,
+    lang: Lang,
+) -> &'static str {
+    match (outcome, open) {
+        (_, Some(Ruling::Skipped)) => lang.pick("skipped", "已跳过"),
+        (_, Some(_)) => lang.pick("undecided", "尚无定论"),
+        (GateOutcome::Pass, _) => lang.pick("pass", "通过"),
+        (GateOutcome::NotTested, _) => lang.pick("not tested", "未测试"),
+        (GateOutcome::Fail, _) => lang.pick("FAIL", "失败"),
+        (GateOutcome::NoData, _) => lang.pick("NO DATA", "无数据"),
+    }
 }
 
 /// What `lockbench gate` prints for `gate`.
 pub fn listing(run: &RunResult, gate: &GateResult, lang: Lang) -> String {
     let changes = run.changes_of(gate);
-    let label = open_label(gate, &changes, lang).unwrap_or(outcome_label(gate.outcome, lang));
+    let label = match gate.unearned(&changes) {
+        None => outcome_label(gate.outcome, lang),
+        open => result_label(gate.outcome, open, lang),
+    };
     let mut lines = vec![format!("{label} {}", plain(&gate.rule))];
 
     let colon = lang.colon();

@@ -136,6 +136,12 @@ impl<'a> Window<'a> {
         measured.map(|(slice, _)| slice.drained - slice.resumed).sum::<Nanos>().max(self.length())
     }
 
+    /// Whether `at` is in a turn with a measured slice, all of which the counters cover.
+    pub(crate) fn is_in_counted_turn(self, at: Nanos) -> bool {
+        let begun = &self.slices[..self.slices.partition_point(|(slice, _)| slice.resumed <= at)];
+        begun.last().is_some_and(|(slice, _)| slice.start < slice.end && at < slice.drained)
+    }
+
     /// How long the load was paused within `from..to`.
     pub(crate) fn paused(self, from: Nanos, to: Nanos) -> Nanos {
         let first =
@@ -167,6 +173,7 @@ mod tests {
         assert_eq!([0, 120, 200, 320, 499].map(|at| window.offset(at)), [0, 10, 40, 50, 80]);
         assert_eq!((window.length(), window.share(140, 315)), (80, 15));
         assert_eq!((window.counted(), window.paused(70, 320)), (115, 175));
+        assert_eq!((0..500).filter(|at| window.is_in_counted_turn(*at)).count(), 115);
     }
 
     #[test]

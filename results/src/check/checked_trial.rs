@@ -178,7 +178,7 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
     metrics.service = Some(tallies.service.finish(metrics.offered));
     metrics.hosts = host_loads;
     if let Some(trial) = history.http_trial.as_deref() {
-        http::measure(trial, &facts, &mut metrics);
+        http::measure(trial, window, &mut metrics, &mut latencies);
     } else {
         failures::explain(&history, &metrics, &mut findings);
         impact::add(&mut metrics, &facts, &history, &findings, &tallies.losses);

@@ -202,5 +202,7 @@ pub(crate) fn permit_utilisation(cell: &CellResult) -> Option<f64> {
 /// Estimates the mean number of clients that hold a lock, by Little's law: the throughput times the
 /// median hold time.
 fn holders(cell: &CellResult) -> Option<f64> {
-    Some(cell.throughput.as_ref()?.median * cell.hold_us?.granted?.p50? / 1e6)
+    // The hold of an application is timed without load.
+    let hold_us = cell.hold_us.filter(|_| !cell.head.is_application())?;
+    Some(cell.throughput.as_ref()?.median * hold_us.granted?.p50? / 1e6)
 }

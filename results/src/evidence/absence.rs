@@ -9,6 +9,7 @@ use crate::metrics::over_time::growth::Doubt;
 use crate::run::CellResult;
 use crate::run::latency::Latency;
 use crate::run::metric::{Metric, Unit};
+use crate::stats::percentiles::Percentile;
 
 pub(super) fn reason(question: Question<'_>) -> String {
     let Question { metric, cell, .. } = question;
@@ -22,6 +23,16 @@ pub(super) fn reason(question: Question<'_>) -> String {
         Metric::Growth(_) => Some(Doubt::NotSampled.text()),
         Metric::SloAttainment | Metric::Goodput if cell.goodput.is_none() => {
             Some(text!("metric-no-slo"))
+        }
+        Metric::RoundTrips | Metric::Latency(Latency::Hold, Percentile::P50)
+            if cell.head.is_application() =>
+        {
+            let is_traced = cell.round_trips_per_grant.is_some();
+            Some(if is_traced {
+                text!("metric-no-shared-lock")
+            } else {
+                text!("metric-not-traced")
+            })
         }
         _ if metric.unit() == Unit::Count => Some(of_count(metric, cell)),
         _ if metric.unit() == Unit::Micros => of_time(metric, cell),

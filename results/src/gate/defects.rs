@@ -4,6 +4,7 @@ use itertools::Itertools as _;
 use text::message::{Message, message};
 
 use crate::audit::regression::Regression;
+use crate::gate::is_base;
 use crate::gate::limit::Limit;
 use crate::gate::versus::Decided;
 use crate::run::cell::CellHead;
@@ -16,13 +17,9 @@ const PROPERTIES_SHOWN: usize = 3;
 /// The ids of the matching cells outside the base, and the details of those that do not pass.
 pub(super) fn evaluate(limit: &Limit, run: &RunResult) -> Decided {
     let audits = &run.environment.audits;
-    let is_base = |head: &CellHead| {
-        head.variant.is_some() && audits.iter().any(|audit| audit.base == head.variant)
-    };
-
     let mut decided = Decided::default();
     for head in run.cells.iter().map(|cell| &cell.head) {
-        if head.applicable && limit.matches(head) && !is_base(head) {
+        if head.applicable && limit.matches(head) && !is_base(head, &[], audits) {
             decided.cells.push(head.id.clone());
             decided.details.extend(failure(limit, run, head, audits));
         }

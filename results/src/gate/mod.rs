@@ -36,7 +36,9 @@ pub use crate::gate::metric_words::{
 };
 pub use crate::gate::rule::GateError;
 use crate::gate::versus::{Base, Baselines, Decided, Subject, Versus};
+use crate::run::cell::CellHead;
 use crate::run::changes::RuleChange;
+use crate::run::environment::LockAudit;
 use crate::run::latency::Latency;
 use crate::run::metric::{Metric, Unit};
 use crate::run::{CellResult, GateOutcome, GateResult, RunResult};
@@ -48,8 +50,12 @@ pub const DEFAULT_GATE: &str = "violations == 0 where fault == none";
 /// The gate that `run --base` adds.
 pub const AUDIT_GATE: &str = "new-defects == 0";
 
-/// The variant that an audit compares with, unless a rule names another.
-pub const DEFAULT_BASE: &str = "base";
+/// Whether the cell `head` belongs to a variant that one of the `gates` or `audits` compares the others with.
+pub fn is_base(head: &CellHead, gates: &[Gate], audits: &[LockAudit]) -> bool {
+    let Some(own) = &head.variant else { return false };
+    gates.iter().any(|gate| matches!(gate.base(), Some(Base::Variant(name)) if name == own))
+        || audits.iter().any(|audit| audit.base.as_ref() == Some(own))
+}
 
 /// A parsed rule, with its source text.
 #[derive(Debug, Clone, PartialEq)]
@@ -113,7 +119,7 @@ impl Gate {
     }
 
     /// Whether the cell `head` satisfies all `FIELD == VALUE` and `FIELD != VALUE` conditions of the rule.
-    pub fn matches(&self, head: &crate::run::cell::CellHead) -> bool {
+    pub fn matches(&self, head: &CellHead) -> bool {
         match &self.kind {
             GateKind::Limit(limit) => limit.matches(head),
             GateKind::Versus(versus) => versus.matches(head),
@@ -122,30 +128,24 @@ impl Gate {
 
     /// Whether the rule applies to the cell `head`: it [matches](Self::matches), and its metric means
     /// something there.
-    pub fn concerns(&self, head: &crate::run::cell::CellHead) -> bool {
+    pub fn concerns(&self, head: &CellHead) -> bool {
         match &self.kind {
             GateKind::Limit(limit) => limit.concerns(head),
             GateKind::Versus(versus) => versus.matches(head),
         }
     }
 
-    /// Whether the rule is applied to `cell`: it concerns the cell, and leaves it to no other gate.
-    pub fn applies_to(&self, cell: &CellResult) -> bool {
+    /// Whether the rule is applied to `cell` in a run with these `audits`: it concerns the cell, and leaves it to
+    /// no other gate.
+    pub fn applies_to(&self, cell: &CellResult, audits: &[LockAudit]) -> bool {
         // The violations of a base must not fail the change that repairs them.
-        let is_left_to = |it: &Self| it.states_violations(cell) || it.takes_for_base(&cell.head);
+        let is_left_to = |others: &[Self]| {
+            others.iter().any(|it| it.states_violations(cell))
+                || is_base(&cell.head, others, audits)
+        };
         cell.head.applicable
             && self.concerns(&cell.head)
-            && !self.beside.iter().flatten().any(is_left_to)
-    }
-
-    /// Whether the rule compares the other variants with that of the cell `head`.
-    pub fn takes_for_base(&self, head: &crate::run::cell::CellHead) -> bool {
-        let base = match self.base() {
-            Some(Base::Variant(name)) => name,
-            None if self.needs_audit() => DEFAULT_BASE,
-            _ => return false,
-        };
-        head.variant.as_deref() == Some(base)
+            && !self.beside.as_deref().is_some_and(is_left_to)
     }
 
     /// Whether the rule says which violations are expected of `cell`.
@@ -174,7 +174,7 @@ impl Gate {
 
     /// Whether the rule [concerns](Self::concerns) the cell `head`, and a faster lock or host can change its
     /// outcome there, unlike that of a count.
-    pub fn times(&self, head: &crate::run::cell::CellHead) -> bool {
+    pub fn times(&self, head: &CellHead) -> bool {
         self.concerns(head)
             && !matches!(&self.kind, GateKind::Limit(limit) if limit.rule.metric.unit() == Unit::Count)
     }
@@ -213,6 +213,14 @@ impl Gate {
     pub const fn compares_counts(&self) -> bool {
         let GateKind::Versus(versus) = &self.kind else { return false };
         matches!(&versus.subject, Subject::Figure { figure, .. } if figure.is_count())
+    }
+
+    /// Whether the rule compares the hold or the round trips with a base. Those of an application are
+    /// measured only for such a rule.
+    pub const fn compares_request_cost(&self) -> bool {
+        let GateKind::Versus(versus) = &self.kind else { return false };
+        let Subject::Figure { figure, .. } = &versus.subject else { return false };
+        matches!(figure.metric, Metric::RoundTrips | Metric::Latency(Latency::Hold, _))
     }
 
     /// A copy that compares with the saved run `baseline`; `None` unless the rule already compares
@@ -254,7 +262,9 @@ impl Gate {
         let Decided { cells, details, changes } = match &self.kind {
             _ if self.is_skipped => Decided::default(),
             GateKind::Limit(limit) if self.needs_audit() => defects::evaluate(limit, run),
-            GateKind::Limit(limit) => limit.evaluate(run, |cell| self.applies_to(cell)),
+            GateKind::Limit(limit) => {
+                limit.evaluate(run, |cell| self.applies_to(cell, &run.environment.audits))
+            }
             GateKind::Versus(versus) => versus.decide(run, baselines, self.is_implied),
         };
         let changes =

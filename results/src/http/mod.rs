@@ -16,6 +16,7 @@
 pub mod balance;
 pub mod limiter;
 
+use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::path::Path;
 
@@ -125,15 +126,21 @@ impl HttpTrial {
             }
         }
 
-        let silence = BROKEN_FOR.max((ended - began) / 5);
-        let failed = self.requests.iter().filter(|request| {
-            let latest = last_served[usize::from(request.instance)];
-            request.sent > latest && ended - latest > silence
-        });
+        let last_served = |request: &HttpRequest| last_served[usize::from(request.instance)];
+        let failed = self.requests.iter().filter(|request| request.sent > last_served(request));
 
-        let counts = failed.counts_by(|request| request.instance);
-        let (instance, count) =
-            counts.into_iter().filter(|(_, count)| *count >= BROKEN_AFTER).min()?;
+        // The failure begins with its first request, because a load in slices has pauses.
+        let mut failures = BTreeMap::new();
+        for request in failed {
+            let (count, first) = failures.entry(request.instance).or_insert((0, request.sent));
+            *count += 1;
+            *first = request.sent.min(*first);
+        }
+
+        let silence = BROKEN_FOR.max((ended - began) / 5);
+        let (instance, (count, _)) = failures
+            .into_iter()
+            .find(|(_, (count, first))| *count >= BROKEN_AFTER && ended - first > silence)?;
         Some(message!("app-failed-for-good", count_instance = u32::from(instance) + 1, count))
     }
 

@@ -28,6 +28,10 @@ pub struct RuleChange {
     /// Id of the candidate's cell.
     pub cell: String,
     pub ruling: Ruling,
+    /// Whether the interval excludes a ratio of 1 and the estimate is beyond the tolerance, in trials that ran
+    /// together. The rule then does not pass, even if it is undecided.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub likely_beyond: bool,
     /// The values of base and candidate: medians of their trials, or counts per acquisition.
     pub values: Option<(f64, f64)>,
     /// The estimate of candidate / base.

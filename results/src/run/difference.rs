@@ -21,6 +21,9 @@ pub struct Difference {
     /// The commands that are round trips of their own, if only the base runs scripts.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) unscripted: Vec<String>,
+    /// Whether the commands are counted per request to an application, and not per acquisition.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) per_request: bool,
 }
 
 /// The span of time that is divided into parts.
@@ -127,6 +130,10 @@ impl Difference {
             .then(|| tr!(lang, "and {more} more with a change", "另有 {more} 种命令有变化"));
 
         let commands = each.chain(rest).join(lang.pick(", ", "，"));
-        Some(tr!(lang, "an acquisition runs {commands}", "每次加锁{commands}"))
+        Some(if self.per_request {
+            tr!(lang, "a request runs {commands}", "每个请求{commands}")
+        } else {
+            tr!(lang, "an acquisition runs {commands}", "每次加锁{commands}")
+        })
     }
 }

@@ -10,8 +10,8 @@ use statrs::function::beta::beta_reg;
 use crate::stats::change_points::level::Level;
 use crate::stats::change_points::{ChangePoint, P_MAX, change_points, segments};
 
-/// Fewer values have no slope.
-const VALUES_MIN: usize = 5;
+/// Fewer values have no slope, and no step either.
+pub const VALUES_MIN: usize = 5;
 
 /// A steady change over some values of a series.
 #[derive(Debug, Clone, PartialEq)]

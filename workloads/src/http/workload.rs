@@ -35,6 +35,9 @@ use crate::retries::RetryPolicy;
 use crate::session::Session;
 use crate::workload::Workload;
 
+/// The load that an idle application needs for its threads and connections to be in use.
+const POOLS_AWAKE: Duration = Duration::from_millis(20);
+
 /// A workload that sends HTTP requests to an application. Agents use it to generate load, and the
 /// controller to prepare and check a trial.
 pub struct HttpWorkload {
@@ -346,6 +349,14 @@ impl Workload for HttpWorkload {
 
     fn work(&self) -> Duration {
         Duration::ZERO
+    }
+
+    fn settling_time(&self) -> Option<Duration> {
+        match self.terms {
+            // The controller expires the entry by the clock, and would do so during a pause.
+            Terms::Cache { .. } => None,
+            _ => Some(self.terms.period().unwrap_or_default().max(POOLS_AWAKE)),
+        }
     }
 
     fn register(&self) -> bool {

@@ -1,7 +1,7 @@
 //! `lockbench trend`: one metric over a series of runs.
 
 use history::paging::parallel;
-use results::comparison::trend::{Trend, picture, story, trend};
+use results::comparison::trend::{Trend, VALUES_MIN, picture, story, trend};
 use results::gate::{is_metric, metric_names};
 use system::exit::Exit;
 use system::language::lang;
@@ -42,8 +42,8 @@ pub(crate) fn run(args: &TrendArgs) -> anyhow::Result<Exit> {
 /// Why `trend` fails a job that allows a loss of `count_allowed` percent, if it does.
 fn failure(trend: &Trend, count_allowed: f64) -> Option<String> {
     let metric = &trend.metric;
-    if !trend.has_values() {
-        return Some(text!("trend-no-values", metric));
+    if !trend.has_enough_values() {
+        return Some(text!("trend-few-values", metric, count = VALUES_MIN));
     }
     let (cell, loss) = trend.largest_loss().filter(|(_, loss)| loss * 100.0 > count_allowed)?;
     Some(text!("trend-loss", metric, cell, count = (loss * 1e3).round() / 10.0, count_allowed))

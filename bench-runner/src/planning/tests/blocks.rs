@@ -46,3 +46,23 @@ fn what_a_pause_would_distort_runs_in_whole_trials() {
         assert_eq!(blocks("lock-only", more), [(2, false)], "{more}");
     }
 }
+
+#[test]
+fn the_variants_of_an_application_take_turns_on_servers_of_their_own() {
+    let is_sliced = |workload: &str, more: &str| {
+        let text = format!(
+            "name: x\nstrategies: [app: {{ command: [shop, '{{{{port}}}}'], env: {{ R: '{{{{redis.url}}}}' }} }}]\n\
+             workloads: [{workload}]\nvariants: {{ a: {{}}, b: {{}} }}\n{more}\n"
+        );
+        let plan = planning::plan(&Scenario::parse("s.yaml", &text, &|_| None)).expect(&text);
+        peers(&plan)[0].is_sliced
+    };
+    let limiter = |window| {
+        format!("http-rate-limit: {{ request: 'GET /{{{{user}}}}', limit: 5, window: {window} }}")
+    };
+
+    assert!(is_sliced(&limiter("200ms"), ""));
+    assert!(!is_sliced(&limiter("2s"), ""));
+    let external = "backends: { redis: { address: 'redis://127.0.0.1:1', disposable: true } }";
+    assert!(!is_sliced(&limiter("200ms"), external));
+}

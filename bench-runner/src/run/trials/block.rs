@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use applications::running::Running;
 use history::instruments::responses::{Recent, Responses};
 use itertools::Itertools as _;
 use rand::SeedableRng as _;
@@ -97,11 +98,11 @@ impl Trials<'_> {
     }
 
     /// Adds a trial for each of `jobs` to `trials`, until one fails.
-    async fn connect(
+    async fn connect<'j>(
         &mut self,
         lane: &mut Lane<'_>,
-        jobs: &[TrialSpec],
-        trials: &mut Vec<SlicedTrial>,
+        jobs: &'j [TrialSpec],
+        trials: &mut Vec<SlicedTrial<'j>>,
     ) -> Result<(), Failure> {
         // Warm-ups and resets need servers without clients.
         let mut drivers = Vec::new();
@@ -124,14 +125,16 @@ impl Trials<'_> {
     async fn take_turns(
         &mut self,
         lane: &mut Lane<'_>,
-        trials: &mut [SlicedTrial],
+        trials: &mut [SlicedTrial<'_>],
         first: &TrialSpec,
     ) {
         let mut loads = trials.iter_mut().map(|trial| &mut trial.load).collect_vec();
         let mut pids = Vec::new();
         if !self.compile_allowance.is_zero() {
             for load in &loads {
-                pids.extend(self.testbeds.of(&load.job.cell).testbed.pids().values().copied());
+                let testbed = &self.testbeds.of(&load.job.cell).testbed;
+                pids.extend(testbed.pids().values().copied());
+                pids.extend(testbed.application().into_iter().flat_map(Running::pids));
                 pids.extend(load.drivers.iter().map(|driver| driver.pid));
             }
         }

@@ -3,20 +3,19 @@
 use std::time::Duration;
 
 use applications::kinds;
-use applications::process::instance::Instance;
 use audit::application::unloaded;
 use history::injection::property::Property;
 use plan::Plan;
 use plan::resolved::ResolvedCell;
 use strategies::clock::Moment;
 use system::failure::Failure;
-use system::process::Process;
 use text::message::{Message, message, text};
 use trials::trial::monitor::stops;
 use trials::trial::run_spec;
 use trials::trial::spec::TrialSpec;
 use trials::trial::stage::{TrialContext, interruptible};
 
+use crate::planning::second_look::compares_request_cost;
 use crate::run::jit;
 
 /// Completes the message that says at which point an interrupt stopped the run.
@@ -59,6 +58,11 @@ pub(crate) async fn prepare(
     }
 
     warnings.extend(warm(context, plan, job).await?);
+    if compares_request_cost(plan, cell) {
+        let timing = async { Ok(unloaded::cost(context.testbed, plan, cell).await?) };
+        let cost = interruptible(context.signals.clone(), READY, Box::pin(timing)).await?;
+        context.testbed.applications.costs.extend(cost.map(|it| (cell.head.id.clone(), it)));
+    }
     Ok(warnings)
 }
 
@@ -89,6 +93,7 @@ fn keeps_taps(plan: &Plan) -> bool {
             !cell.faults.is_empty()
                 || cell.head.options.trace_wire
                 || kinds::of(workload).needs_taps()
+                || compares_request_cost(plan, &cell)
         })
     };
     plan.server_warmup.is_zero()
@@ -104,10 +109,9 @@ async fn warm(
     job: &TrialSpec,
 ) -> Result<Option<Message>, Failure> {
     let Ok(running) = context.testbed.application_mut() else { return Ok(None) };
-    let groups = running.instances.iter().filter_map(Instance::group);
-    let pids: Vec<_> = groups.flat_map(Process::members).collect();
+    let pids = running.pids();
     let compiled = || {
-        let times = pids.iter().filter_map(|pid| jit::compile_time(pid.unsigned_abs()));
+        let times = pids.iter().filter_map(|pid| jit::compile_time(*pid));
         times.reduce(|sum, time| sum + time)
     };
 

@@ -1,5 +1,6 @@
 //! Verdicts and totals of an application under load.
 
+mod comparisons;
 mod replays;
 
 use serde_json::{Value, json};

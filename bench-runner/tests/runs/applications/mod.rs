@@ -57,7 +57,7 @@ pub(super) fn sale(design: &str) -> Value {
     let is_in_redis = matches!(
         design,
         "script" | "hesitant" | "coupon" | "failing" | "warming" | "handed-over" | "slow-hold"
-    );
+    ) || design == "changed";
     if design == "queued" || is_in_redis {
         sale["each-item"] = json!({ "redis": "SET stock:{{item}} {{stock}}" });
         sale["remaining"] = json!({ "redis": "GET stock:{{item}}" });

@@ -26,6 +26,15 @@ pub struct TracedCommand {
     pub reply_us: Option<u64>,
 }
 
+/// What the requests of an application cost while each ran alone, just before the load of a trial.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RequestCost {
+    /// For each request, its longest hold of a lock that other users take too.
+    pub holds_us: Vec<u64>,
+    /// The median number of round trips to all servers. With named requests, that of one of each.
+    pub round_trips: Option<u64>,
+}
+
 impl TracedHold {
     /// Whether each item has its own lock. A lock in the database is assumed to be per item.
     pub fn is_per_item(&self) -> bool {

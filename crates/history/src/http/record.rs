@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use text::message::Message;
 
 use crate::fs::regular_file;
-use crate::http::hold::TracedHold;
+use crate::http::hold::{RequestCost, TracedHold};
 use crate::http::invariants::InvariantLog;
 use crate::http::quota::Quota;
 use crate::http::rebuilds::CacheLog;
@@ -32,6 +32,8 @@ pub struct HttpRecord {
     pub users: BTreeMap<u32, String>,
     /// Whether all requests went to one URL that is not known to have several instances.
     pub may_be_one_instance: bool,
+    /// Present if a rule compares it with a base.
+    pub cost: Option<RequestCost>,
     /// The part that depends on the kind of workload.
     pub log: Log,
 }
@@ -114,6 +116,7 @@ impl HttpRecord {
             contenders: Vec::new(),
             users: BTreeMap::new(),
             may_be_one_instance: false,
+            cost: None,
             log,
         }
     }
@@ -193,6 +196,8 @@ struct Saved {
     users: BTreeMap<u32, String>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     may_be_one_instance: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    cost: Option<RequestCost>,
 }
 
 impl From<Saved> for HttpRecord {
@@ -207,17 +212,24 @@ impl From<Saved> for HttpRecord {
             }
         };
 
-        let Saved { first_item, error, contenders, users, may_be_one_instance, .. } = saved;
-        Self { first_item, error, contenders, users, may_be_one_instance, log }
+        let Saved { first_item, error, contenders, users, may_be_one_instance, cost, .. } = saved;
+        Self { first_item, error, contenders, users, may_be_one_instance, cost, log }
     }
 }
 
 impl From<HttpRecord> for Saved {
     fn from(
-        HttpRecord { first_item, error, contenders, users, may_be_one_instance, log }: HttpRecord,
+        HttpRecord { first_item, error, contenders, users, may_be_one_instance, cost, log }: HttpRecord,
     ) -> Self {
-        let common =
-            Self { first_item, error, contenders, users, may_be_one_instance, ..Self::default() };
+        let common = Self {
+            first_item,
+            error,
+            contenders,
+            users,
+            may_be_one_instance,
+            cost,
+            ..Self::default()
+        };
         match log {
             Log::Sale(SaleLog {
                 stock,

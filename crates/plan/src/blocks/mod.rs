@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use itertools::Itertools as _;
 use results::stats::RANKED_TRIALS_MIN;
+use strategies::application::Application;
 
 use crate::{Cell, Load, Plan};
 
@@ -95,6 +96,10 @@ fn as_peers<'p>(plan: &Plan, cells: Vec<&'p Cell>) -> Peers<'p> {
             .is_some_and(|time| 2 * SLICE_PER_SETTLING * time <= plan.measure_of(cell))
     };
 
+    // A testbed runs one application, and only a variant on managed servers has its own.
+    let has_applications = cells().any(|cell| cell.head.is_application());
+    let have_own_servers = external.is_empty() && cells().map(|it| &it.head.variant).all_unique();
+
     let settings = &plan.effective;
     let is_sliced = cells().len() > 1
         && settings.slices != Some(false)
@@ -107,6 +112,7 @@ fn as_peers<'p>(plan: &Plan, cells: Vec<&'p Cell>) -> Peers<'p> {
         && cells().map(|cell| (plan.measure_of(cell), cell.network)).all_equal()
         && cells().map(|cell| cell.clients.agents).sum::<u32>() <= AGENTS_MAX
         && cells().all(has_two_slices)
+        && (!has_applications || have_own_servers)
         && peers.connections() <= connections_max;
     Peers { is_sliced, ..peers }
 }
@@ -115,7 +121,10 @@ fn as_peers<'p>(plan: &Plan, cells: Vec<&'p Cell>) -> Peers<'p> {
 pub fn settling_time(cell: &Cell) -> Option<Duration> {
     let Load::Closed { think, .. } = cell.load else { return None };
     let cell = cell.resolve().ok()?;
-    if cell.application().is_some() || cell.head.options.operations.is_some() {
+    let is_shared = |it: &Application| !it.is_started() || it.ceiling.is_some();
+    if cell.application().is_some_and(|(it, _)| is_shared(it))
+        || cell.head.options.operations.is_some()
+    {
         return None;
     }
 

@@ -51,7 +51,7 @@ fn a_busy_key_that_nobody_waits_for_is_no_limit() {
         account.busiest_key.as_mut().unwrap().demand = None;
         account.evidence.open_load = true;
         for time in [&mut account.requests, &mut account.slowest, &mut account.evidence.running] {
-            let (count, work_us) = (time.count, time.work_us);
+            let RequestTime { count, work_us, .. } = *time;
             *time = RequestTime::default();
             (time.count, time.work_us) = (count, work_us);
             (time.worker_us, time.key_held_us) = (300_000.0, 0.000_2);

@@ -11,7 +11,7 @@ mod tests;
 
 use history::verdict::Verdict;
 use itertools::Itertools as _;
-use results::gate::Gate;
+use results::gate::{self, Gate};
 use results::run::changes::Ruling;
 use results::run::metric::Metric;
 use results::run::{CellResult, GateOutcome, GateResult};
@@ -27,7 +27,7 @@ use crate::statement::{Kind, Statement};
 /// The conclusion of a run that has made these `statements`.
 pub(crate) fn conclusion<'r>(statements: Vec<Statement<'r>>, scope: &Scope<'r>) -> Conclusion {
     let run = scope.run;
-    let outcome = if run.fails_gates() || !run.trusted && !run.partial {
+    let outcome = if run.fails_requirements() || run.fails_own_checks() {
         GateOutcome::Fail
     } else if run.partial {
         GateOutcome::NoData
@@ -59,18 +59,23 @@ pub(crate) fn conclusion<'r>(statements: Vec<Statement<'r>>, scope: &Scope<'r>) 
 fn violations<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
     let Scope { run, lang, .. } = *scope;
     let gates = run.gates.iter().flat_map(|gate| Gate::parse(&gate.rule)).collect_vec();
-    let is_base = |cell: &CellResult| gates.iter().any(|gate| gate.takes_for_base(&cell.head));
+    let audits = &run.environment.audits;
+    let is_base = |cell: &CellResult| gate::is_base(&cell.head, &gates, audits);
     let candidates = scope.only(|cell| !is_base(cell));
-
-    // An audit tells more than a load without violations.
-    let is_audited = !run.environment.audits.is_empty();
-    let mut all = safety::statements(&candidates);
-    all.retain(|it| it.kind == Kind::Violation || it.kind == Kind::Safety && !is_audited);
-
+    let healthy = candidates.only(|cell| !cell.head.has_fault()).cells;
     let has = |cell: &CellResult, verdict| !cell.head.has_fault() && cell.verdict == Some(verdict);
+
+    // An audit tells more than a load without faults in which nothing went wrong.
+    let is_uneventful = |cell: &&CellResult| {
+        has(cell, Verdict::Valid) || has(cell, Verdict::Unknown) && cell.uncontended
+    };
+    let is_told_by_audit = !audits.is_empty() && healthy.iter().all(is_uneventful);
+    let told = candidates.only(|cell| cell.head.has_fault() || !is_told_by_audit);
+    let mut all = safety::statements(&told);
+    all.retain(|it| matches!(it.kind, Kind::Violation | Kind::Safety));
+
     let was_violated = scope.cells.iter().any(|it| is_base(it) && has(it, Verdict::Violated));
-    let mut healthy = candidates.cells.iter().filter(|cell| !cell.head.has_fault());
-    if was_violated && healthy.all(|cell| has(cell, Verdict::Valid)) {
+    if was_violated && !healthy.is_empty() && healthy.iter().all(|cell| has(cell, Verdict::Valid)) {
         let repaired = tr!(lang, "The violations of the base are gone.", "基线中的违规已消失。");
         all.push(Statement::new(Kind::Verdict, repaired));
     }
@@ -106,6 +111,7 @@ fn skipped<'r>(scope: &Scope<'r>) -> Option<Statement<'r>> {
 /// The base is audited only where the candidate did not pass.
 fn repairs_unknown<'r>(scope: &Scope<'r>) -> Option<Statement<'r>> {
     scope.run.environment.audits.iter().find(|audit| audit.base.is_some())?;
-    let sentence = tr!(scope.lang, "Repairs were not looked for.", "未检查修复了哪些缺陷。");
+    let sentence =
+        tr!(scope.lang, "The audit did not look for repairs.", "审计未检查修复了哪些缺陷。");
     Some(Statement::new(Kind::Change, sentence))
 }

@@ -1,10 +1,13 @@
 //! One sentence for each rule on speed: the loss that fails it, or the largest that the run leaves possible.
 
+use itertools::Itertools as _;
 use results::gate::Gate;
 use results::gate::versus::Base;
 use results::run::changes::{RuleChange, Ruling};
+use results::run::latency::Latency;
 use results::run::metric::Metric;
 use results::run::{GateOutcome, GateResult, RunResult};
+use results::stats::percentiles::Percentile;
 use text::lang::{Lang, tr};
 use text::prose::capitalised;
 
@@ -86,20 +89,22 @@ impl<'c> Loss<'c> {
 
     /// The largest among the `changes` of `gate`, in the cells that decide its outcome.
     fn worst(gate: &GateResult, changes: &'c [RuleChange]) -> Option<Self> {
-        let decides = |change: &&RuleChange| {
-            let detail = gate.details.iter().find(|detail| detail.cell == change.cell);
-            detail.map_or(GateOutcome::Pass, |detail| detail.outcome) == gate.outcome
-        };
-        let losses = changes.iter().filter(decides).filter_map(Self::of);
-        losses.max_by(|one, other| one.most.total_cmp(&other.most))
+        let deciding = changes.iter().filter(|it| gate.outcome_in(&it.cell) == gate.outcome);
+        deciding.filter_map(Self::of).max_by(|one, other| {
+            one.fails(gate).cmp(&other.fails(gate)).then(one.most.total_cmp(&other.most))
+        })
     }
 
-    /// Whether it is why `gate` does not pass. Against a saved run, the host may be the cause of a loss.
+    /// Whether it is why `gate` does not pass.
     fn fails(&self, gate: &GateResult) -> bool {
-        let is_paired =
-            Gate::parse(&gate.rule).is_ok_and(|it| matches!(it.base(), Some(Base::Variant(_))));
-        let is_likely = is_paired && self.least > 0.0 && self.estimate > self.allowed;
-        gate.outcome == GateOutcome::Fail || gate.outcome == GateOutcome::NoData && is_likely
+        gate.outcome == GateOutcome::Fail || self.change.likely_beyond
+    }
+
+    /// Whether it was timed against a saved run, so that it includes any change of the host.
+    fn includes_host(&self) -> bool {
+        let rule = Gate::parse(&self.change.rule);
+        self.change.interval.is_some()
+            && rule.is_ok_and(|it| matches!(it.base(), Some(Base::Baseline(_))))
     }
 
     fn subject(&self, lang: Lang) -> String {
@@ -108,6 +113,9 @@ impl<'c> Loss<'c> {
             Metric::Throughput => tr!(lang, "throughput under the lock", "锁内吞吐量"),
             Metric::RoundTrips => tr!(lang, "the number of round trips", "网络往返次数"),
             Metric::CostCommands => tr!(lang, "the number of commands", "命令数"),
+            Metric::Latency(Latency::Hold, Percentile::P50) => {
+                tr!(lang, "the time under the lock", "持锁时间")
+            }
             _ => format!("`{}`", self.name),
         }
     }
@@ -134,6 +142,9 @@ impl<'c> Loss<'c> {
         if self.change.ruling == Ruling::Undecided {
             let [least, most] = [self.least, self.most].map(percent);
             moved += &tr!(lang, " ({least} to {most})", "（{least} 至 {most}）");
+        } else if let Some(values) = self.change.values.filter(|_| !self.metric.more_is_better()) {
+            let [from, to] = <[_; 2]>::from(values).map(|value| self.metric.show(value));
+            moved += &tr!(lang, " (from {from} to {to})", "（从 {from} 到 {to}）");
         }
         let allowed = percent(self.allowed);
         let clause =
@@ -149,7 +160,8 @@ impl<'c> Loss<'c> {
     fn pass<'r>(&self, place: &str, lang: Lang) -> Statement<'r> {
         let subject = self.subject(lang);
         let worse = self.verb(1.0, lang);
-        let (most, allowed) = (bound(self.most), percent(self.allowed));
+        let most = bound(self.most);
+        let allowed = percent(self.allowed);
         let has_lost = self.least > 0.0 && self.estimate >= CHANGE_MIN;
 
         let clause = if self.change.ruling == Ruling::Undecided {
@@ -178,11 +190,19 @@ impl<'c> Loss<'c> {
         };
 
         let clause = capitalised(&clause);
-        let cap = self.change.cap.as_ref();
-        let cap = cap.map_or_default(|it| lang.pick("; ", "；").to_owned() + &lang.show(it));
+        let apart = self.includes_host().then(|| {
+            tr!(
+                lang,
+                "the base is a separate run, so the host may cause a change or hide one",
+                "基线是另一次运行，主机可能造成或掩盖变化"
+            )
+        });
+        let doubts = self.change.cap.iter().map(|cap| lang.show(cap)).chain(apart).collect_vec();
+
         // What the run leaves open must not give way to anything else.
-        let is_open = self.change.ruling == Ruling::Undecided || !cap.is_empty();
+        let is_open = self.change.ruling == Ruling::Undecided || !doubts.is_empty();
         let kind = if is_open { Kind::Caveat } else { Kind::Change };
-        Statement::new(kind, [&clause, &*cap, lang.stop()].concat())
+        let sentence = [clause].into_iter().chain(doubts).join(lang.pick("; ", "；"));
+        Statement::new(kind, sentence + lang.stop())
     }
 }

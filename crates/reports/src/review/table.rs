@@ -7,11 +7,12 @@ use results::run::changes::{RuleChange, Ruling};
 use results::run::metric::Metric;
 use results::run::scenario::Commit;
 use results::run::wording::{DASH, percent_change};
-use results::run::{GateOutcome, RunResult};
+use results::run::{GateOutcome, GateResult, RunResult};
 use text::lang::{Lang, tr};
 use text::order::Ordered as _;
 
 use crate::audit::gated::each_mistake;
+use crate::gates::result_label;
 use crate::statement::scope::short_name;
 
 /// More rows would not fit a screen.
@@ -42,11 +43,12 @@ pub(crate) fn rows(run: &RunResult, lang: Lang) -> Vec<Vec<String>> {
         let gate = run.gates.iter().find(|it| metric(&it.rule) == Some(Metric::NewDefects))?;
         let values =
             [DASH.to_owned(), (known + new).to_string(), tr!(lang, "{new} new", "新增 {new}")];
-        Some(row(run, (&gate.rule, id), lang.pick("defects", "缺陷"), values, lang))
+        Some(row(run, (gate, id), lang.pick("defects", "缺陷"), values, lang))
     });
     let changes = run.changes.iter().filter_map(|change| {
         let (name, _) = Metric::of_rule(&change.rule)?;
-        Some(row(run, (&change.rule, &change.cell), name, values(change, lang)?, lang))
+        let gate = run.gates.iter().find(|gate| gate.rule == change.rule)?;
+        Some(row(run, (gate, &change.cell), name, values(change, lang)?, lang))
     });
 
     let rows = audits.chain(changes).ordered_by_key(|(outcome, _)| Reverse(*outcome));
@@ -71,29 +73,23 @@ fn values(change: &RuleChange, lang: Lang) -> Option<[String; 3]> {
     Some([metric.show(base), metric.show(candidate), size])
 }
 
-/// The row for a `rule` in the cell `id`, with its outcome there.
+/// The row for a `gate` in the cell `id`, with its outcome there.
 fn row(
     run: &RunResult,
-    (rule, id): (&str, &str),
+    (gate, id): (&GateResult, &str),
     name: &str,
     values: [String; 3],
     lang: Lang,
 ) -> (GateOutcome, Vec<String>) {
-    let gates = || run.gates.iter().filter(|gate| gate.rule == rule);
-    let detail = gates().flat_map(|gate| &gate.details).find(|detail| detail.cell == id);
-    let outcome = detail.map_or(GateOutcome::Pass, |detail| detail.outcome);
-    let is_undecided =
-        |it: &RuleChange| it.rule == rule && it.cell == id && it.ruling == Ruling::Undecided;
-    let result = match outcome {
-        GateOutcome::Fail => lang.pick("FAIL", "失败"),
-        GateOutcome::NoData => lang.pick("NO DATA", "无数据"),
-        _ if run.changes.iter().any(is_undecided) => lang.pick("undecided", "尚无定论"),
-        _ => lang.pick("pass", "通过"),
-    };
+    let mut changes = run.changes_of(gate);
+    changes.retain(|change| change.cell == id);
+    let outcome = gate.outcome_in(id);
+    let is_undecided = outcome == GateOutcome::Pass
+        && changes.iter().any(|change| change.ruling == Ruling::Undecided);
+    let result = result_label(outcome, is_undecided.then_some(Ruling::Undecided), lang);
 
     let heads = run.cells.iter().map(|cell| &cell.head);
-    let compared =
-        heads.filter(|head| gates().any(|gate| gate.cells.contains(&head.id))).collect_vec();
+    let compared = heads.filter(|head| gate.cells.contains(&head.id)).collect_vec();
     let own = compared.iter().find(|head| head.id == id).filter(|_| compared.len() > 1);
     let cell = own.map(|head| short_name(head, compared.iter().copied(), lang));
     let label = cell.map_or_else(|| name.to_owned(), |cell| [&*cell, name].join(lang.colon()));

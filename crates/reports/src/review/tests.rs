@@ -1,4 +1,5 @@
 use history::verdict::{Verdict, ViolationKind};
+use results::audit::regression::Regression;
 use results::gate::Gate;
 use results::gate::rulings::apply;
 use results::gate::versus::Baselines;
@@ -6,6 +7,7 @@ use results::gate::versus::sample::{RULE, STEADY, explained, gated, noisy, slowe
 use results::run::RunResult;
 use results::run::sample::finding;
 use results::run::scenario::Commit;
+use serde_json::json;
 use text::lang::Lang;
 
 use crate::model::{Report, View};
@@ -83,6 +85,47 @@ fn only_the_violations_of_the_candidate_fail_a_change() {
     let [repaired, broken] = [0, 1].map(violated);
     assert!(repaired.starts_with("Passed. The violations of the base are gone."), "{repaired}");
     assert!(broken.starts_with("Failed: without faults, redis-lua had violations"), "{broken}");
+}
+
+#[test]
+fn a_pass_against_a_saved_run_names_the_host() {
+    let saved = RunResult { run: "saved".to_owned(), ..with(&[("new", &STEADY)]) };
+    let mut run = with(&[("new", &slower(1.2))]);
+    let rule = Gate::parse("throughput -5% versus baseline saved").unwrap();
+    apply(&[rule], &Baselines::from([("saved".to_owned(), Ok(saved))]), &mut run);
+    assert_eq!(
+        answer(&run),
+        "Passed. Throughput under the lock rose by 20%; the base is a separate run, so the host may \
+         cause a change or hide one."
+    );
+}
+
+#[test]
+fn an_audit_names_the_base_and_hides_no_doubt_about_the_load() {
+    let audited = |verdicts: [Verdict; 2], fault: &str| {
+        let mut run = with(&[("old", &STEADY), ("new", &STEADY)]);
+        let mut audit = json!(Regression::default());
+        audit["cells"] = json!([]);
+        audit["base"] = "old".into();
+        audit["folder"] = "audits/new".into();
+        run.environment.audits.push(serde_json::from_value(audit).unwrap());
+        for (cell, verdict) in run.cells.iter_mut().zip(verdicts) {
+            cell.verdict = Some(verdict);
+            let found = finding((verdict == Verdict::Violated).into(), 1_000, verdict);
+            cell.violations.insert(ViolationKind::MutualExclusion, Some(found));
+        }
+        run.cells[1].head.fault = fault.to_owned();
+        apply(&[Gate::safety_beside(&[]).unwrap()], &Baselines::new(), &mut run);
+        answer(&run)
+    };
+
+    let repaired = audited([Verdict::Violated, Verdict::Valid], "none");
+    let start = "Passed. No new defect. The violations of the base are gone.";
+    assert!(repaired.starts_with(start), "{repaired}");
+    let unknown = audited([Verdict::Valid, Verdict::Unknown], "none");
+    assert!(unknown.contains("safety is unknown"), "{unknown}");
+    let faulted = audited([Verdict::Violated; 2], "kill-client");
+    assert!(faulted.contains("Under kill-client") && !faulted.contains("are gone"), "{faulted}");
 }
 
 #[test]

@@ -42,10 +42,12 @@ pub(super) struct ApplicationTrial<'a> {
 }
 
 /// Estimates how many requests the load of `job` sends, including its warm-up.
-fn demand(job: &TrialSpec) -> Demand {
+fn demand(job: &TrialSpec, is_sliced: bool) -> Demand {
     let requests = if let Load::Closed { think, .. } = job.cell.load {
         let rate = f64::from(job.cell.clients.total()) / (think + REPLY_MIN).as_secs_f64();
-        rate.min(CLOSED_RATE_MAX) * (job.warmup + job.measure).as_secs_f64()
+        // The unmeasured load around a slice is no longer than the slice.
+        let load = if is_sliced { 2 * job.measure } else { job.measure };
+        rate.min(CLOSED_RATE_MAX) * (job.warmup + load).as_secs_f64()
     } else {
         job.cell.load.legs(job.warmup, job.measure).iter().map(Leg::operations).sum()
     };
@@ -75,6 +77,7 @@ impl<'a> ApplicationTrial<'a> {
         testbed: &Testbed,
         job: &'a TrialSpec,
         visits: Option<&Visits>,
+        is_sliced: bool,
         folder: &Path,
         assignments: &mut [Assignment],
     ) -> Result<Option<Self>> {
@@ -83,7 +86,7 @@ impl<'a> ApplicationTrial<'a> {
         let kind = kinds::of(workload);
         let logged_keys = job.cell.traffic().and_then(|traffic| traffic.recording()?.keys);
         let logged = logged_keys.and(visits).and_then(|it| logged_supply(it, &*kind, &client));
-        let supply = logged.unwrap_or_else(|| kind.supply(demand(job)));
+        let supply = logged.unwrap_or_else(|| kind.supply(demand(job, is_sliced)));
         let Supply { items, users, hot_buyers, .. } = supply;
 
         let first_user = client.reset(users, kind.needs_new_users()).await?;
@@ -92,6 +95,7 @@ impl<'a> ApplicationTrial<'a> {
         if let Log::Sale(log) = &mut record.log {
             log.unloaded = testbed.applications.unloaded.get(&job.cell.head.id).cloned();
         }
+        record.cost = testbed.applications.costs.get(&job.cell.head.id).cloned();
         // If the controller is killed, the trial can still be checked by its replies.
         write_json(&folder.join(RECORD_FILE), &record)?;
 

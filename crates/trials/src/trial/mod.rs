@@ -242,6 +242,7 @@ async fn measure(
         context.testbed,
         job,
         visits.as_deref(),
+        false,
         &names.folder,
         &mut assignments,
     )

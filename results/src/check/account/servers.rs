@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use history::event::Nanos;
+use history::event::{Nanos, Outcome};
 use history::instruments::samples::Detail;
 use history::instruments::{Pings, ServerReadings};
 use history::trial::{ServerFacts, WITNESS};
@@ -75,11 +75,22 @@ impl<'a> Measured<'a> {
         }
     }
 
+    /// The requests that an application served while the servers counted.
+    fn counted_requests(&self) -> Option<u64> {
+        if !self.window.is_sliced() {
+            return self.metrics.service?.served;
+        }
+        let requests = self.history.http_trial.as_deref()?.requests.iter();
+        let served =
+            requests.filter(|it| matches!(it.outcome, Outcome::Granted | Outcome::Refused));
+        Some(served.filter(|it| self.window.is_in_counted_turn(it.sent)).count() as u64)
+    }
+
     /// The commands of `servers` for each acquisition, or for each request that an application
     /// served.
     pub(super) fn commands(&self, servers: &Servers<'_>) -> Option<BTreeMap<String, f64>> {
-        let units =
-            self.metrics.locks_seen.or(self.metrics.service?.served).filter(|it| *it > 0)?;
+        let units = self.metrics.locks_seen.or_else(|| self.counted_requests());
+        let units = units.filter(|it| *it > 0)?;
         let counted: Vec<_> =
             servers.backends.iter().filter_map(|it| it.commands.as_ref()).collect();
 

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use history::HistoryError;
 use history::event::Outcome;
+use history::http::hold::RequestCost;
 use history::http::record::HttpRecord;
 use history::http::request::{CONTROLLER, HttpRequest};
 use history::trial::TrialFacts;
@@ -13,7 +14,7 @@ use crate::analysis::window::Window;
 use crate::check::trial_result::TrialMetrics;
 use crate::http::HttpTrial;
 use crate::http::balance::{Anomaly, Balance};
-use crate::metrics::latency::Latencies;
+use crate::metrics::latency::{Latencies, LatencyKind, LatencySet, Tag};
 use crate::run::queries::serving::{
     EXPIRIES, PEAK_STATEMENTS, REJECTED_ORDERS, STALE_US, UNORDERED, UPDATES, request_key,
 };
@@ -32,8 +33,12 @@ pub(super) fn attach(
 }
 
 /// Counts successful requests in place of acquisitions, and removes the metrics that need those.
-pub(super) fn measure(trial: &HttpTrial, facts: &TrialFacts, metrics: &mut TrialMetrics) {
-    let window = Window::new(facts.window_start, facts.window_end);
+pub(super) fn measure(
+    trial: &HttpTrial,
+    window: Window<'_>,
+    metrics: &mut TrialMetrics,
+    latencies: &mut LatencySet,
+) {
     let succeeded =
         trial.requests.iter().filter(|it| it.outcome == Outcome::Granted && it.op != CONTROLLER);
     metrics.grants = succeeded.filter(|it| window.holds(it.ended)).count() as u64;
@@ -51,6 +56,20 @@ pub(super) fn measure(trial: &HttpTrial, facts: &TrialFacts, metrics: &mut Trial
 
     measure_cache(trial, metrics);
     measure_sale(trial, window, metrics);
+    if let Some(cost) = &trial.record.cost {
+        add_cost(cost, metrics, latencies);
+    }
+}
+
+/// Takes the round trips and the holds from the requests that ran alone before the load.
+fn add_cost(cost: &RequestCost, metrics: &mut TrialMetrics, latencies: &mut LatencySet) {
+    metrics.requests = cost.round_trips.map(|count| (count, 1));
+
+    let tag = Tag::new(LatencyKind::Hold, Outcome::Granted);
+    for hold_us in &cost.holds_us {
+        latencies.record(tag, hold_us.saturating_mul(1_000));
+    }
+    metrics.latencies.extend(latencies.percentiles(tag).map(|it| (tag.to_string(), it)));
 }
 
 /// Removes the metrics that count acquisitions or are divided by their number.

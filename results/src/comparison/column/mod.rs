@@ -95,8 +95,10 @@ const ADDED: [Figure; 3] = [
     Figure { name: SLO_ATTAINMENT, metric: Metric::SloAttainment, better: Better::More },
 ];
 
-/// The metrics that are compared only if a rule names them, because they are usually 0.
-const ON_REQUEST: [Figure; 2] = [
+/// The metrics that are compared only if a rule names them, because they are usually 0, or set by the
+/// scenario.
+const ON_REQUEST: [Figure; 3] = [
+    latency("hold.p50", Latency::Hold, Percentile::P50),
     Figure { name: TIMEOUT_SHARE, metric: Metric::TimeoutShare, better: Better::Less },
     Figure { name: STALL_MAX, metric: Metric::Stall, better: Better::Less },
 ];

@@ -51,6 +51,7 @@ pub fn difference(
         parts: parts.unwrap_or_default(),
         commands,
         unscripted: unscripted.unwrap_or_default(),
+        per_request: candidate.head.is_application(),
     }
     .non_empty()
 }

@@ -17,6 +17,7 @@ use crate::evidence::Question;
 use crate::run::metric::Metric;
 use crate::run::scenario::Commit;
 use crate::run::{CellResult, RunResult};
+pub use crate::stats::drift::VALUES_MIN;
 use crate::stats::drift::steps_and_slopes;
 
 /// A metric over a series of runs.
@@ -114,9 +115,9 @@ pub fn trend(metric: &str, runs: &[RunResult]) -> Option<Trend> {
 }
 
 impl Trend {
-    /// Whether any run has a value.
-    pub fn has_values(&self) -> bool {
-        self.cells.iter().flat_map(|series| &series.values).any(Option::is_some)
+    /// Whether any cell has enough values to show a change.
+    pub fn has_enough_values(&self) -> bool {
+        self.cells.iter().any(Series::has_enough_values)
     }
 
     /// The cell that its steps and drifts have left furthest behind an earlier level, with that loss as a share.
@@ -142,7 +143,8 @@ impl Trend {
     /// A clause for each step and each drift of `series`, or one that it has none.
     fn changes(&self, series: &Series, lang: Lang) -> Vec<String> {
         let steps = series.changes.iter().map(|shift| {
-            let (run, change) = (self.name(shift.run, lang), shift.describe(self, lang));
+            let run = self.name(shift.run, lang);
+            let change = shift.describe(self, lang);
             let earlier = series.values[..shift.run].iter().rposition(Option::is_some);
             let earlier = earlier.and_then(|run| self.commits[run].as_ref());
             let earlier = earlier.map(|commit| plain(Commit::abbreviate(&commit.hash)));
@@ -162,7 +164,13 @@ impl Trend {
         });
 
         let all: Vec<String> = steps.chain(drifts).collect();
-        if all.is_empty() { vec![tr!(lang, "no change detected", "未检出变化")] } else { all }
+        if !all.is_empty() {
+            all
+        } else if series.has_enough_values() {
+            vec![tr!(lang, "no change detected", "未检出变化")]
+        } else {
+            vec![tr!(lang, "too few values to detect a change", "数值太少，无法检出变化")]
+        }
     }
 
     fn title(&self, lang: Lang) -> String {
@@ -179,6 +187,10 @@ impl Trend {
 }
 
 impl Series {
+    fn has_enough_values(&self) -> bool {
+        self.values.iter().flatten().count() >= VALUES_MIN
+    }
+
     fn of(measure: Metric, id: &str, runs: &[RunResult]) -> Self {
         let value = |run: &RunResult| {
             let cell = run.cells.iter().find(|cell| cell.head.id == id)?;

@@ -46,7 +46,8 @@ fn a_steady_fall_is_a_drift_between_two_commits() {
     let holds = [100, 104, 108, 112, 117, 122, 127, 132, 137, 142, 148, 154];
     let mut runs = runs(&holds.map(|hold: u32| 4_000.0 / f64::from(hold)));
     for (run, number) in runs.iter_mut().zip(1..) {
-        let (hash, subject) = (format!("{number:x}").repeat(40), format!("change {number}"));
+        let hash = format!("{number:x}").repeat(40);
+        let subject = format!("change {number}");
         run.scenario.invocation.head = Some(Commit { hash, subject, modified: false });
     }
     let trend = trend("throughput", &runs).expect("it is a metric");
@@ -55,6 +56,13 @@ fn a_steady_fall_is_a_drift_between_two_commits() {
     assert!(text(&trend, Lang::En).contains(told), "{}", text(&trend, Lang::En));
     assert_eq!(trend.cells[0].changes, []);
     assert!((0.35..0.36).contains(&trend.largest_loss().unwrap().1));
+}
+
+#[test]
+fn four_runs_cannot_show_that_nothing_changed() {
+    let trend = trend("throughput", &runs(&[40.0, 35.0, 30.0, 25.0])).expect("it is a metric");
+    assert!(!trend.has_enough_values());
+    assert!(text(&trend, Lang::En).contains("too few values to detect a change"));
 }
 
 #[test]

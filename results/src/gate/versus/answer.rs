@@ -121,12 +121,14 @@ impl Question<'_> {
             _ => Ruling::Undecided,
         };
 
+        // The loss is no noise, and is likely to exceed the tolerance.
+        let is_likely_beyond = is_beyond(estimate) && excludes(1.0);
+
         // Only trials that ran together can fail a rule. Against a saved run, the host may be the
         // cause.
         let outcome = match ruling {
             Ruling::Beyond if is_paired => GateOutcome::Fail,
-            // The loss is no noise, and is likely to exceed the tolerance.
-            _ if is_beyond(estimate) && excludes(1.0) => GateOutcome::NoData,
+            _ if is_likely_beyond => GateOutcome::NoData,
             Ruling::Undecided if self.run.scenario.strict == Some(true) => GateOutcome::NoData,
             _ => GateOutcome::Pass,
         };
@@ -145,6 +147,7 @@ impl Question<'_> {
         };
         let change = RuleChange {
             ruling,
+            likely_beyond: is_likely_beyond && is_paired,
             values: base.zip(candidate),
             ratio,
             interval,

@@ -1,6 +1,7 @@
 //! Compares round trips and commands per uncontended acquisition with a base. These counts do not
 //! depend on the machine, so a single measurement is conclusive.
 
+use itertools::Itertools as _;
 use text::message::text;
 
 use crate::comparison::Figure;
@@ -50,6 +51,11 @@ pub(super) fn decide(
 /// contention or errors.
 fn count(figure: &Figure, cell: &CellResult) -> Result<f64, String> {
     let unmeasured = || text!("gate-count-not-measured");
+    if cell.head.is_application() {
+        // Its requests are counted one by one, and only a background job can disturb that.
+        let counts = cell.per_trial.get(figure.name).into_iter().flatten();
+        return counts.copied().all_equal_value().ok().flatten().ok_or_else(unmeasured);
+    }
     let (outcomes, handoffs) = cell.outcomes.zip(cell.hand_overs).ok_or_else(unmeasured)?;
 
     let disturbances = [

@@ -9,7 +9,7 @@ use crate::run::changes::{RuleChange, Ruling};
 use crate::run::metric::Metric;
 use crate::run::queries::rule_kind::has_base;
 use crate::run::wording::percent_change;
-use crate::run::{GateOutcome, GateResult, RunResult};
+use crate::run::{ControlResult, GateOutcome, GateResult, RunResult};
 
 impl RuleChange {
     /// Whether it neither shows nor refutes a regression.
@@ -84,6 +84,24 @@ impl RunResult {
         self.gates.iter().any(|gate| gate.outcome >= least)
     }
 
+    /// Whether it misses what its scenario requires, which gives the exit code 1.
+    pub fn fails_requirements(&self) -> bool {
+        match &self.choice {
+            // The gates of a choice are meant to fail for some of its candidates.
+            Some(choice) => {
+                !self.partial && (choice.recommended.is_none() || !choice.skipped_gates.is_empty())
+            }
+            None => self.fails_gates() || self.fails_audit(),
+        }
+    }
+
+    /// Whether its own checks fail it. A control is a strategy whose verdict is known in advance, and any run
+    /// fails if one got the opposite verdict. A complete run also fails if a control has no definite verdict, or
+    /// if its records are inconsistent.
+    pub fn fails_own_checks(&self) -> bool {
+        self.controls.iter().any(ControlResult::wrong) || !self.trusted && !self.partial
+    }
+
     /// Whether a gate has failed. The exit code is then certain, so an undecided rule gets no further
     /// trials.
     pub fn has_failed_gate(&self) -> bool {
@@ -101,6 +119,12 @@ impl RunResult {
 }
 
 impl GateResult {
+    /// Its outcome in the cell with this `id`.
+    pub fn outcome_in(&self, id: &str) -> GateOutcome {
+        let detail = self.details.iter().find(|detail| detail.cell == id);
+        detail.map_or(GateOutcome::Pass, |detail| detail.outcome)
+    }
+
     /// The reason why this gate has the outcome `pass` although its `changes` do not show that it
     /// holds: one of them is undecided, or all of its cells were skipped. `None` for any other
     /// gate.

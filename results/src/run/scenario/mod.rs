@@ -147,7 +147,8 @@ impl Commit {
 
     /// Its short hash and its subject.
     pub fn label(&self, lang: Lang) -> String {
-        let (hash, subject) = (Self::abbreviate(&self.hash), &self.subject);
+        let hash = Self::abbreviate(&self.hash);
+        let subject = &self.subject;
         let changes = lang.pick(", with uncommitted changes", "，含未提交的修改");
         format!("{hash} \"{subject}\"{}", if self.modified { changes } else { "" })
     }

@@ -270,3 +270,16 @@ def personal(item, user):
         cache.set(f"receipt:{user}:{item}", repr(PROFILE))
         cache.get(f"receipt:{user}:{item}")
         return sell(execute, item, user)
+
+
+@design
+def changed(item, user):
+    """Holds its lock for HOLD_MS, and then reads READS times, with a pipeline of two commands each."""
+
+    def work():
+        time.sleep(int(os.environ["HOLD_MS"]) / 1000)
+        for _ in range(int(os.environ["READS"])):
+            cache.pipeline(transaction=False).get("price").get("tax").execute()
+        return cache.eval(SELL, 2, f"stock:{item}", f"buyers:{item}", user)
+
+    return under(lock_of(item), work)

@@ -194,7 +194,9 @@ impl SlicedLoad {
 
         if !self.is_stopped {
             // The final state is read right after load, before what a lock left behind can expire.
-            self.turn(context, self.rhythm.lead_in(), Duration::ZERO).await;
+            if self.job.cell.application().is_none() {
+                self.turn(context, self.rhythm.lead_in(), Duration::ZERO).await;
+            }
             self.agents.cue(&Order::EndWindow, &[]).await;
             let deadline = Moment::now() + planned.deadline.since(planned.window_end);
             self.wait(context, deadline, Agents::ended).await;

@@ -16,6 +16,7 @@ use system::json_file::write_json;
 
 use super::{Taken, begin, clean_up, outline, prepare_resource, save};
 use crate::faults::schedule::FaultSchedule;
+use crate::trial::application::ApplicationTrial;
 use crate::trial::assignment::{Names, assignments};
 use crate::trial::instruments::Gauges;
 use crate::trial::load::Load;
@@ -29,18 +30,19 @@ const UNLIMITED: Duration = Duration::from_hours(365 * 24);
 
 /// A trial whose clients are connected. It must be ended with [`Self::close`], which deletes its
 /// keys.
-pub struct SlicedTrial {
+pub struct SlicedTrial<'a> {
     names: Names,
+    application: Option<ApplicationTrial<'a>>,
     pub load: SlicedLoad,
 }
 
-impl SlicedTrial {
+impl<'a> SlicedTrial<'a> {
     /// Connects the clients of `job` with the active drivers. It does not reset the servers,
     /// because other trials may be using them.
-    pub async fn open(context: &mut TrialContext<'_>, job: &TrialSpec) -> Result<Self, Failure> {
+    pub async fn open(context: &mut TrialContext<'_>, job: &'a TrialSpec) -> Result<Self, Failure> {
         let names = begin(context, job).await?;
         match Box::pin(connect(context, job, &names)).await {
-            Ok(load) => Ok(Self { names, load }),
+            Ok((application, load)) => Ok(Self { names, application, load }),
             Err(failure) => {
                 clean_up(context, job, names, None).await;
                 Err(failure)
@@ -50,14 +52,14 @@ impl SlicedTrial {
 
     /// Ends the load, saves the trial and deletes its keys. Its drivers are active afterwards.
     pub async fn close(self, context: &mut TrialContext<'_>) -> Result<Taken, Failure> {
-        let Self { mut names, load } = self;
+        let Self { mut names, application, load } = self;
         let job = load.job.clone();
         let (loaded, slices) = load.end(context).await;
         let saving = async {
             if !slices.is_empty() {
                 write_json(&names.folder.join(SLICES_FILE), &slices)?;
             }
-            save(context, &job, &mut names, loaded, None).await
+            save(context, &job, &mut names, loaded, application).await
         };
         let taken = Box::pin(saving).await;
         clean_up(context, &job, names, taken.as_ref().ok()).await;
@@ -65,17 +67,20 @@ impl SlicedTrial {
     }
 }
 
-async fn connect(
+async fn connect<'a>(
     context: &mut TrialContext<'_>,
-    job: &TrialSpec,
+    job: &'a TrialSpec,
     names: &Names,
-) -> Result<SlicedLoad, Failure> {
+) -> Result<(Option<ApplicationTrial<'a>>, SlicedLoad), Failure> {
     prepare_resource(job, names).await?;
     let mut assignments =
         assignments(context.testbed, &context.directory.journal().run, job, names);
     for assignment in &mut assignments {
         assignment.measure_ns = nanos(UNLIMITED);
     }
+    let application =
+        ApplicationTrial::open(context.testbed, job, None, true, &names.folder, &mut assignments)
+            .await?;
 
     let load = Load {
         job,
@@ -95,5 +100,6 @@ async fn connect(
     load.save_outline()?;
 
     let drivers = std::mem::take(&mut context.testbed.drivers.active);
-    Ok(SlicedLoad::start(job, agents, drivers, Gauges::new(context.testbed, job)).await)
+    let gauges = Gauges::new(context.testbed, job);
+    Ok((application, SlicedLoad::start(job, agents, drivers, gauges).await))
 }

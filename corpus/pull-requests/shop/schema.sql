@@ -1,0 +1,2 @@
+CREATE TABLE goods (id BIGINT PRIMARY KEY, stock INT NOT NULL);
+CREATE TABLE orders (goods_id BIGINT NOT NULL, user_id BIGINT NOT NULL, KEY (goods_id));
