@@ -21,5 +21,5 @@ variants:
 gates:
   - new-defects == 0  # audits the lock under faults
   - versus: { variant: base }
-    served: -10%
+    served: -5%
     cost.round-trips: +10%

@@ -59,7 +59,7 @@ pub(crate) async fn prepare(
 
     warnings.extend(warm(context, plan, job).await?);
     if compares_request_cost(plan, cell) {
-        let timing = async { Ok(unloaded::cost(context.testbed, plan, cell).await?) };
+        let timing = async { Ok(unloaded::cost::measure(context.testbed, plan, cell).await?) };
         let cost = interruptible(context.signals.clone(), READY, Box::pin(timing)).await?;
         context.testbed.applications.costs.extend(cost.map(|it| (cell.head.id.clone(), it)));
     }

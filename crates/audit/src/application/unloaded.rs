@@ -1,40 +1,29 @@
-//! Times requests one by one: to explain what limits a sale under load, and to compare an application
-//! with its base.
+//! Times the requests of a sale one by one, to explain what limits it under load. `cost` does so for any
+//! workload, to compare an application with its base.
 
-use std::collections::BTreeMap;
+pub mod cost;
+
 use std::ops::Range;
-use std::time::Duration;
 
 use anyhow::Result;
 use applications::commands::{Shape, Verb};
 use applications::kinds::settling;
-use history::http::hold::{RequestCost, TracedCommand, TracedHold};
+use history::http::hold::{TracedCommand, TracedHold};
 use history::http::record::Unloaded;
 use history::timeline::{Kind, Step};
 use itertools::Itertools as _;
 use plan::Plan;
 use plan::resolved::ResolvedCell;
 use proxy::tap::shortened;
-use strategies::clock::Moment;
-use tokio::time::sleep;
 use trials::testbed::Testbed;
 use workloads::http::terms::Terms;
 
-use crate::application::case::{Case, new_request};
 use crate::application::context::AuditContext;
 use crate::application::profile::{Profile, trace_with_confirmed_locks};
 use crate::application::trace::Trace;
 
 /// The number of requests that are timed. The one with the median hold time is reported.
 const SAMPLES: u32 = 15;
-
-/// The requests whose cost is measured before a trial. After `COST_TIME`, `COST_SAMPLES_MIN` suffice.
-const COST_SAMPLES: u32 = 31;
-const COST_SAMPLES_MIN: u32 = 5;
-const COST_TIME: Duration = Duration::from_secs(2);
-
-/// How long the commands of a request, such as its release, may follow its reply.
-const AFTER_REPLY: Duration = Duration::from_millis(5);
 
 /// The most commands that are listed for a hold.
 const COMMANDS_MAX: usize = 12;
@@ -98,89 +87,14 @@ pub async fn measure(testbed: &mut Testbed, plan: &Plan, cell: &ResolvedCell) ->
     Ok(Unloaded { hold: median_hold, lag_us, buyers: (!is_hot).then_some(buyers), reply_us })
 }
 
-/// The cost of a request to the running application of `cell`; `None` unless lockbench has started it.
-pub async fn cost(
-    testbed: &mut Testbed,
-    plan: &Plan,
-    cell: &ResolvedCell,
-) -> Result<Option<RequestCost>> {
-    if testbed.application()?.instances.is_empty() {
-        return Ok(None);
-    }
-
-    let context = AuditContext::new(testbed, plan, cell).await?;
-    let mut case = context.new_case(1, COST_SAMPLES).await?;
-    let deadline = Moment::now() + COST_TIME;
-    let mut samples = Vec::new();
-    for (sample, instance) in (0..COST_SAMPLES).zip((0..context.instance_count()).cycle()) {
-        if sample < COST_SAMPLES_MIN || Moment::now() < deadline {
-            samples.extend(trace_calls(&context, &mut case, instance).await?);
-        }
-    }
-    context.return_to_testbed();
-
-    // The locks of the previous user tell which ones are shared.
-    let holds = samples.iter().tuple_windows().filter_map(|(previous, traces)| {
-        let holds =
-            traces.iter().zip(previous).filter_map(|(it, other)| longest_hold(it, &[other]));
-        holds.map(|hold| hold.hold_us).max()
-    });
-    let counts = samples.iter().map(|traces| traces.iter().map(round_trips).sum());
-    let round_trips = counts.sorted().nth(samples.len() / 2);
-    Ok(Some(RequestCost { holds_us: holds.collect(), round_trips }))
-}
-
-/// Sends each call of the workload once to `instance`, from the next user; `None` if the only call is not
-/// successful. Named requests get a new `case`.
-async fn trace_calls(
-    context: &AuditContext<'_>,
-    case: &mut Case,
-    instance: usize,
-) -> Result<Option<Vec<Trace>>> {
-    let mix = context.client.workload.terms.mix();
-    if mix.is_some() {
-        *case = context.new_case(1, 0).await?;
-    }
-
-    let user = context.next_user();
-    let mut traces = Vec::new();
-    for call in mix.map_or_else(|| vec![0], |mix| mix.calls().collect()) {
-        context.wire.start_recording();
-        let response = context.send_request(case, new_request(call, instance, user)).await;
-        sleep(AFTER_REPLY).await;
-        // The order of a sale may be written from a queue.
-        if case.record.sale().is_some() {
-            context.settle(case).await?;
-        }
-
-        let recording = context.wire.end_recording();
-        if mix.is_none() && !response.succeeded() {
-            return Ok(None);
-        }
-        traces.push(trace_with_confirmed_locks(context, recording, case.record.first_item).await?);
-    }
-    Ok(Some(traces))
-}
-
-/// The commands of `trace` that were not pipelined behind another, without those that poll a queue.
-fn round_trips(trace: &Trace) -> u64 {
-    let replies = trace.recording.steps.iter().filter(|step| step.kind == Kind::Reply);
-    let commands = trace.commands().iter().filter(|sent| sent.shape.verb != Verb::Poll);
-
-    let mut latest_us = BTreeMap::new();
-    let unpipelined = commands.filter(|sent| {
-        let earlier_us = latest_us.insert(sent.connection, sent.at_us);
-        earlier_us
-            .is_none_or(|from| replies.clone().any(|it| (from..=sent.at_us).contains(&it.at_us)))
-    });
-    unpipelined.count() as u64
-}
-
 /// The longest hold in `trace` of a lock that the requests of `others` take too.
-fn longest_hold(trace: &Trace, others: &[&Trace]) -> Option<TracedHold> {
-    let spans = shared_redis_holds(trace, others).chain(stock_row_hold(trace));
-    let longest = spans.max_by_key(HoldSpan::duration_us)?;
+fn longest_span<'a>(trace: &'a Trace, others: &[&Trace]) -> Option<HoldSpan<'a>> {
+    shared_redis_holds(trace, others).chain(stock_row_hold(trace)).max_by_key(HoldSpan::duration_us)
+}
 
+/// The same with its commands.
+fn longest_hold(trace: &Trace, others: &[&Trace]) -> Option<TracedHold> {
+    let longest = longest_span(trace, others)?;
     Some(TracedHold {
         key: longest.key.cloned(),
         hold_us: longest.duration_us(),

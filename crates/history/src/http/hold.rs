@@ -29,7 +29,8 @@ pub struct TracedCommand {
 /// What the requests of an application cost while each ran alone, just before the load of a trial.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RequestCost {
-    /// For each request, its longest hold of a lock that other users take too.
+    /// For each group of requests, the longest hold of a lock that other users take too, without the delays
+    /// of the host. With named requests, the sum for one of each.
     pub holds_us: Vec<u64>,
     /// The median number of round trips to all servers. With named requests, that of one of each.
     pub round_trips: Option<u64>,
