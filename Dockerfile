@@ -1,4 +1,4 @@
-# The targets `full`, `dev` and `small`, which is the default: docs/containers.md.
+# The targets `full`, `dev` and `small`, which is the default: docs/install.md#containers.
 # What `small` is built on. For drivers, take an image with their toolchain, such as maven:3.10-eclipse-temurin-25.
 ARG BASE=debian:bookworm-slim
 

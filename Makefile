@@ -2,10 +2,10 @@
 
 target := $(or $(CARGO_TARGET_DIR),target)
 lockbench := $(target)/release/lockbench
-python := scripts/perf/*.py drivers/python reproductions/redis-py scripts/ap-cp-summary scripts/audit-mutants scripts/gate-quality scripts/libraries scripts/outputs scripts/site corpus/mutants
+python := scripts/perf/*.py drivers/python reproductions/redis-py scripts/ap-cp-summary scripts/audit-mutants scripts/gate-changes scripts/gate-quality scripts/libraries scripts/outputs scripts/site corpus/mutants
 lint_java := mvn --quiet --batch-mode -Dmaven.compiler.failOnWarning compile
 
-.PHONY: help setup build dist bench test-fast test test-extended test-full test-tools check lint lint-rust lint-other check-features check-docs docs perf soak gate-quality audit-quality audit-mutants libraries
+.PHONY: help setup build dist bench test-fast test test-extended test-full test-tools check lint lint-rust lint-other check-features check-docs docs perf soak gate-quality gate-changes audit-quality audit-mutants libraries
 
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' Makefile
@@ -53,7 +53,7 @@ lint-rust: test-tools
 	cargo clippy --workspace --all-targets --locked -- -D warnings
 
 lint-other: test-tools docs
-	$(target)/python-tools/bin/ruff check --no-cache $(python) scripts/perf/causes scripts/perf/periods bench-runner/tests/runs/drivers bench-runner/tests/runs/audit bench-runner/tests/runs/applications corpus/python crates/clock-shim/tests
+	$(target)/python-tools/bin/ruff check --no-cache $(python) scripts/perf/causes scripts/perf/periods bench-runner/tests/runs/drivers bench-runner/tests/runs/audit bench-runner/tests/runs/applications corpus/python corpus/pull-requests crates/clock-shim/tests
 	$(target)/python-tools/bin/mypy --strict --scripts-are-modules --cache-dir=/dev/null $(python)
 	$(target)/python-tools/bin/mypy --strict --cache-dir=/dev/null scripts/perf/causes drivers/python/driver.py
 	$(target)/python-tools/bin/mypy --strict --cache-dir=/dev/null scripts/perf/periods
@@ -88,6 +88,9 @@ gate-quality: build ## Measure the accuracy of comparisons (docs/methods.md); ta
 	@scripts/setup maven
 	cargo test --workspace --locked --lib recorded_noise -- --nocapture
 	scripts/gate-quality
+
+gate-changes: build test-tools ## Gate harmless, slower and unsafe pull requests (docs/methods.md); takes two hours on an idle machine
+	scripts/gate-changes
 
 audit-quality: build ## Time the audit, and count its false findings (docs/methods.md); takes hours, needs python3
 	scripts/audit-quality

@@ -1,6 +1,6 @@
 # Every server that lockbench knows, to be used by address: docker compose --profile redis up -d --wait
 # Ports are published on 127.0.0.1 only. The witness is always started; everything else has a profile of its own, and
-# `all` starts all of it. docs/containers.md#docker-compose says what is what; scenarios/compose.yaml is a run against the first two.
+# `all` starts all of it. docs/install.md#docker-compose says what is what; scenarios/compose.yaml is a run against the first two.
 name: lockbench
 
 x-images:

@@ -13,7 +13,7 @@ const SOURCES: [&str; 6] =
 fn main() {
     if env::var("CARGO_CFG_TARGET_OS").is_ok_and(|it| it != "linux") {
         println!(
-            "cargo::error=lockbench needs Linux; use its container or WSL 2: see docs/containers.md"
+            "cargo::error=lockbench needs Linux; use its container or WSL 2: see docs/install.md#containers"
         );
         return;
     }

@@ -142,10 +142,10 @@ fn scenario_comments_list_the_ports_of_the_other_backends() {
 
 #[test]
 fn documentation_lists_every_port() {
-    let page = read("docs/containers.md");
+    let page = read("docs/install.md");
     for (name, ports) in ports_by_backend() {
         let row = page.lines().find(|line| line.starts_with(&format!("| `{name}` |")));
-        let row = row.unwrap_or_else(|| panic!("docs/containers.md has no row for {name}"));
+        let row = row.unwrap_or_else(|| panic!("docs/install.md has no row for {name}"));
         let listed: BTreeSet<u16> =
             row.split(|c: char| !c.is_ascii_digit()).filter_map(|word| word.parse().ok()).collect();
         assert!(ports.is_subset(&listed), "{name}: {row}");

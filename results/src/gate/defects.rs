@@ -4,7 +4,6 @@ use itertools::Itertools as _;
 use text::message::{Message, message};
 
 use crate::audit::regression::Regression;
-use crate::gate::is_base;
 use crate::gate::limit::Limit;
 use crate::gate::versus::Decided;
 use crate::run::cell::CellHead;
@@ -19,7 +18,8 @@ pub(super) fn evaluate(limit: &Limit, run: &RunResult) -> Decided {
     let audits = &run.environment.audits;
     let mut decided = Decided::default();
     for head in run.cells.iter().map(|cell| &cell.head) {
-        if head.applicable && limit.matches(head) && !is_base(head, &[], audits) {
+        let is_base = audits.iter().any(|audit| audit.takes_for_base(head));
+        if head.applicable && limit.matches(head) && !is_base {
             decided.cells.push(head.id.clone());
             decided.details.extend(failure(limit, run, head, audits));
         }

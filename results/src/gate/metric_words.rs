@@ -88,7 +88,7 @@ const SINGLE: [(&str, &str, &str); 23] = [
     ("goodput", meanings::GOODPUT, "goodput >= 95%"),
     (
         "cost.round-trips",
-        "requests to all lock servers per acquisition",
+        "requests to all lock servers per acquisition, or of an application to all its servers per request",
         "cost.round-trips +5% versus baseline baselines/main",
     ),
     ("cost.commands", meanings::COMMANDS, "cost.commands <= 5"),

@@ -54,7 +54,7 @@ pub const AUDIT_GATE: &str = "new-defects == 0";
 pub fn is_base(head: &CellHead, gates: &[Gate], audits: &[LockAudit]) -> bool {
     let Some(own) = &head.variant else { return false };
     gates.iter().any(|gate| matches!(gate.base(), Some(Base::Variant(name)) if name == own))
-        || audits.iter().any(|audit| audit.base.as_ref() == Some(own))
+        || audits.iter().any(|audit| audit.takes_for_base(head))
 }
 
 /// A parsed rule, with its source text.

@@ -77,7 +77,9 @@ impl Scope {
 impl Difference {
     /// `None` if it names nothing.
     pub(crate) fn non_empty(self) -> Option<Self> {
-        (self != Self::default()).then_some(self)
+        let is_empty =
+            self.parts.is_empty() && self.commands.is_empty() && self.unscripted.is_empty();
+        (!is_empty).then_some(self)
     }
 
     /// A clause about the parts and one about the commands, without a full stop.

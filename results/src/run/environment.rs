@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::audit::regression::Regression;
+use crate::run::cell::CellHead;
 use crate::run::stops::LoadStop;
 
 /// The file of a trial that lists the digests of its drivers, if they report any.
@@ -42,4 +43,11 @@ pub struct LockAudit {
     pub(crate) folder: String,
     #[serde(flatten)]
     pub found: Regression,
+}
+
+impl LockAudit {
+    /// Whether the cell `head` belongs to the variant that it is compared with.
+    pub(crate) fn takes_for_base(&self, head: &CellHead) -> bool {
+        head.variant.is_some() && self.base == head.variant
+    }
 }

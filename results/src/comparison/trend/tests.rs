@@ -85,7 +85,7 @@ fn unmeasured_or_untrusted_run_has_no_value() {
     runs[2].cells.clear();
     let trend = trend("throughput", &runs).expect("it is a metric");
     assert_eq!(trend.cells[0].values, [Some(1000.0), None, None]);
-    assert!(text(&trend, Lang::En).contains("no change detected"));
+    assert!(text(&trend, Lang::En).contains("too few values to detect a change"));
 }
 
 #[test]

@@ -25,6 +25,7 @@ fn variants_take_turns_and_a_further_round_trip_fails_at_once() {
     let bench = Bench::new(&scenario.to_string());
     let report = exits(&bench, &["run"], 1);
     assert_has(&report, &["Failed: the number of round trips rose by 33.3% (from 3.00 to 4.00)"]);
+    assert_has(&report, &["a request runs"]);
 
     for (cell, hold_us) in bench.cells(2).iter().zip([1e3, 8e3]) {
         let holds = cell["per_trial"]["hold.p50"].as_array().unwrap();
