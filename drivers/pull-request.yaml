@@ -18,8 +18,8 @@ variants:
     strategies:
       - external: { <<: *lock, command: ["base/my-lock/run"] }
   candidate: {}
+# --base adds the gate `new-defects == 0`, which audits the lock under faults.
 gates:
-  - new-defects == 0  # audits the lock under faults
   - versus: { variant: base }
     served: -5%
     cost.round-trips: +10%

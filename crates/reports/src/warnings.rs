@@ -5,6 +5,7 @@ use history::verdict::{Verdict, unmarked};
 use itertools::Itertools;
 use results::comparison::hidden_waits::p99_hides_waits;
 use results::comparison::pace::socket_share;
+use results::gate::is_base_in;
 use results::gate::weakness::weakness;
 use results::metrics::saturation;
 use results::run::metric::Metric;
@@ -235,13 +236,10 @@ fn estimated(run: &RunResult, lang: Lang) -> Option<String> {
     })
 }
 
-/// Warns about violated cells that no gate covers, because passing gates say nothing about them.
+/// Warns about violated cells outside a base that no gate covers, because passing gates say nothing about them.
 fn ungated(run: &RunResult, lang: Lang) -> Option<String> {
-    let violated = run
-        .cells
-        .iter()
-        .filter(|cell| cell.verdict == Some(Verdict::Violated))
-        .map(|cell| &cell.head.id);
+    let violated = run.cells.iter().filter(|cell| cell.verdict == Some(Verdict::Violated));
+    let violated = violated.filter(|cell| !is_base_in(run, &cell.head)).map(|cell| &cell.head.id);
     let count = violated.filter(|id| !run.gates.iter().any(|gate| gate.cells.contains(id))).count();
     let cells = quantity(count, "violated cell");
     (count > 0 && !run.gates.is_empty())

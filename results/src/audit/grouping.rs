@@ -37,7 +37,7 @@ pub fn mistakes(findings: &[&Finding]) -> Vec<Vec<usize>> {
 
     groups.order_by_key(|group| {
         let everyday = group.iter().filter(|defect| !is_remote(defect.finding)).map(rank).min();
-        (everyday.is_none(), everyday, rank(&group[0]), group[0].index)
+        (everyday.is_none(), everyday, rank(&group[0]), group[0].cause.is_none(), group[0].index)
     });
     groups.iter().map(|group| group.iter().map(|defect| defect.index).collect()).collect()
 }
@@ -74,7 +74,14 @@ fn explains(group: &[Defect<'_>], defect: &Defect<'_>) -> bool {
             && !is_remote(first.finding);
     }
 
+    // Every check lets a rival try the lock. If that alone frees it, any second holder may be due to it.
+    let is_unsafe = |it: &Defect<'_>| it.finding.consequence == Some(Consequence::Unsafe);
+    let is_freed_by_try = first.cause == Some(Cause::DenialWrites)
+        && is_unsafe(first)
+        && first.finding.trigger == Some(Trigger::NoFault);
+
     match (first.cause, defect.cause) {
+        _ if is_freed_by_try && is_unsafe(defect) => true,
         (known, Some(cause)) => {
             known.is_some_and(|known| known == cause || advice::may_stand_for(cause) == Some(known))
         }
@@ -121,6 +128,27 @@ mod tests {
         let long = defect("lease.ends", &[Code::NotReleased, Code::BlockedByCrash]);
         let crash = defect("lease.crash", &[Code::CrashInHold, Code::BlockedByCrash]);
         assert_eq!(mistakes(&[&crash, &long]), [[1, 0]]);
+    }
+
+    #[test]
+    fn a_named_cause_comes_first_and_a_denial_that_frees_the_lock_explains_the_others() {
+        let defect = |property, code: Code| Finding {
+            consequence: Some(Consequence::Unsafe),
+            trigger: Some(Trigger::NoFault),
+            ..Finding::new("lock", property, Outcome::Defect, vec![code.into()])
+        };
+        let unknown = defect("exclusion.keys", Code::SecondKeyLost);
+        let late = Finding {
+            messages: vec![Code::LongHold.into(), Code::RenewedLockLost.into()],
+            ..defect("renewal.continues", Code::LongHold)
+        };
+        let denial = Finding {
+            timeline: vec![Step::new(0, Kind::Request, "B", "DEL k".to_owned())],
+            ..defect("acquire.denied", Code::HeldBy)
+        };
+
+        assert_eq!(mistakes(&[&unknown, &late]), [[1], [0]]);
+        assert_eq!(mistakes(&[&denial, &late, &unknown]), [[0, 1, 2]]);
     }
 
     #[test]

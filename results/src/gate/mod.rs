@@ -51,10 +51,16 @@ pub const DEFAULT_GATE: &str = "violations == 0 where fault == none";
 pub const AUDIT_GATE: &str = "new-defects == 0";
 
 /// Whether the cell `head` belongs to a variant that one of the `gates` or `audits` compares the others with.
-pub fn is_base(head: &CellHead, gates: &[Gate], audits: &[LockAudit]) -> bool {
+fn is_base(head: &CellHead, gates: &[Gate], audits: &[LockAudit]) -> bool {
     let Some(own) = &head.variant else { return false };
     gates.iter().any(|gate| matches!(gate.base(), Some(Base::Variant(name)) if name == own))
         || audits.iter().any(|audit| audit.takes_for_base(head))
+}
+
+/// The same for the gates and the audits of `run`.
+pub fn is_base_in(run: &RunResult, head: &CellHead) -> bool {
+    let gates: Vec<Gate> = run.gates.iter().flat_map(|gate| Gate::parse(&gate.rule)).collect();
+    is_base(head, &gates, &run.environment.audits)
 }
 
 /// A parsed rule, with its source text.

@@ -5,10 +5,11 @@
 
 use std::ops::Range;
 
+use statrs::distribution::{ContinuousCDF as _, StudentsT};
 use statrs::function::beta::beta_reg;
 
 use crate::stats::change_points::level::Level;
-use crate::stats::change_points::{ChangePoint, P_MAX, change_points, segments};
+use crate::stats::change_points::{ChangePoint, P_MAX, segments, with_excursions};
 
 /// Fewer values have no slope, and no step either.
 pub const VALUES_MIN: usize = 5;
@@ -26,7 +27,7 @@ pub(crate) struct Slope {
 
 /// The steps of `series`, and the slopes between them. All values must be finite.
 pub(crate) fn steps_and_slopes(series: &[f64]) -> (Vec<ChangePoint>, Vec<Slope>) {
-    let steps = change_points(series);
+    let steps = with_excursions(series);
     let places: Vec<usize> = steps.iter().map(|step| step.index).collect();
     let parts = segments(&places, series.len());
     let misfit =
@@ -41,6 +42,17 @@ pub(crate) fn steps_and_slopes(series: &[f64]) -> (Vec<ChangePoint>, Vec<Slope>)
         Some(whole) if cost(whole.misfit, 1) <= stepped() => (Vec::new(), vec![whole]),
         _ => (steps, parts.iter().filter_map(|part| slope(series, part.clone())).collect()),
     }
+}
+
+/// The 95% interval of the mean of the latest values of `series`, as a multiple of that of the earlier ones.
+pub(crate) fn latest_change(series: &[f64]) -> Option<[f64; 2]> {
+    let recent = (series.len() >= VALUES_MIN).then_some(VALUES_MIN.min(series.len() / 2))?;
+    let [earlier, latest] = <[_; 2]>::from(series.split_at(series.len() - recent)).map(Level::of);
+    let freedom = series.len() as f64 - 2.0;
+    let pooled = (earlier.count * earlier.variance + latest.count * latest.variance) / freedom;
+    let error = (pooled * (1.0 / earlier.count + 1.0 / latest.count)).sqrt();
+    let margin = StudentsT::new(0.0, 1.0, freedom).ok()?.inverse_cdf(0.975) * error;
+    (earlier.mean > 0.0).then(|| [-margin, margin].map(|it| (latest.mean + it) / earlier.mean))
 }
 
 /// The line through these `values` of `series`, if a t-test finds that it is not level.

@@ -26,16 +26,21 @@ pub(crate) fn run(args: &TrendArgs) -> anyhow::Result<Exit> {
             .collect();
     let trend = trend(&args.metric, &runs?).ok_or_else(|| unknown(&args.metric))?;
 
+    let why = args.max_loss.and_then(|allowed| failure(&trend, allowed));
     let shown = match args.format {
-        TrendFormat::Text => story::text(&trend, lang()),
+        TrendFormat::Text => {
+            let result = |allowed| story::result(&trend, allowed, why.as_deref(), lang()) + "\n\n";
+            args.max_loss.map_or_default(result) + &story::text(&trend, lang())
+        }
         TrendFormat::Svg => picture::svg(&trend, lang()),
         TrendFormat::Json => text::escape::json(&serde_json::to_string_pretty(&trend)?) + "\n",
     };
     print(&shown)?;
-    let Some(why) = args.max_loss.and_then(|allowed| failure(&trend, allowed)) else {
-        return Ok(Exit::Pass);
-    };
-    warn(&why);
+
+    let Some(why) = why else { return Ok(Exit::Pass) };
+    if !matches!(args.format, TrendFormat::Text) {
+        warn(&why);
+    }
     Ok(Exit::Gate)
 }
 

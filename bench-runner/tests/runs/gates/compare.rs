@@ -95,7 +95,7 @@ fn regressions_are_detected_and_incomparable_runs_are_rejected() {
     let series = [this.as_str(), &this, &that];
     let trend = bench.command(&[&["trend", "throughput"], &series[..]].concat()).ends();
     assert_eq!(trend.code, Some(0), "{trend:?}");
-    assert!(trend.stdout.contains("no change detected"), "{trend:?}");
+    assert!(trend.stdout.contains("too few values to detect a change"), "{trend:?}");
     assert!(trend.stdout.contains("environment.cpu_count"), "{trend:?}");
 
     let picture = [&["trend", "response.p99", "--format", "svg"], &series[..]].concat();

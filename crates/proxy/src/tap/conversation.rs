@@ -48,6 +48,8 @@ pub(crate) struct Conversation {
     /// Whether the observer ignored the latest request that is not RESP. Its reply is then ignored
     /// too.
     ignored: bool,
+    /// The direction of the latest bytes. A round trip begins when it turns to the server.
+    direction: Direction,
     /// The bytes of the incomplete request, which are not forwarded yet.
     request: Vec<u8>,
     /// The bytes of the incomplete reply, which are not forwarded yet.
@@ -78,6 +80,7 @@ impl Conversation {
             .then_some(mysql::hide_tls),
             tap,
             connection: CONNECTIONS.fetch_add(1, Ordering::Relaxed),
+            direction: Direction::ToClient,
             request: Vec::new(),
             reply: Vec::new(),
             in_transaction: false,
@@ -114,6 +117,11 @@ impl Conversation {
     /// Takes the next bytes of `direction`, and returns those to forward. `None` ends the
     /// connection.
     pub(crate) fn pass(&mut self, direction: Direction, piece: &[u8]) -> Option<Vec<u8>> {
+        let previous = std::mem::replace(&mut self.direction, direction);
+        if (previous, direction) == (Direction::ToClient, Direction::ToServer) {
+            self.tap.round_trips.fetch_add(1, Ordering::Relaxed);
+        }
+
         match (self.tap.triggered(), direction) {
             (Some(Effect::Crash), _) | (Some(Effect::Outage), Direction::ToServer) => None,
             (_, Direction::ToServer) => self.pass_request(piece),

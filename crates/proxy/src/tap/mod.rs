@@ -30,7 +30,7 @@ pub mod statement;
 mod view;
 mod zookeeper;
 
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use decoding::Decoding;
@@ -76,6 +76,7 @@ pub struct Tap {
     accepts_passwords: AtomicBool,
     /// Whether a client has sent a password that the server would have rejected.
     has_accepted_password: AtomicBool,
+    round_trips: AtomicU64,
     /// Locked from before the observer sees a request until that has triggered its trap. The
     /// observer reports a catch at once, and a `disarm` in between would leave the request held.
     admission: Mutex<()>,
@@ -128,6 +129,7 @@ impl Tap {
             diversion: Mutex::default(),
             accepts_passwords: AtomicBool::new(false),
             has_accepted_password: AtomicBool::new(false),
+            round_trips: AtomicU64::new(0),
             admission: Mutex::default(),
             trap: Mutex::default(),
             next_trap: Mutex::default(),
@@ -138,6 +140,12 @@ impl Tap {
     /// Lets `redactor` decide what the tap shows of commands and replies.
     pub fn redact(&self, redactor: Arc<Redactor>) {
         self.redactor.get_or_init(|| redactor);
+    }
+
+    /// How often a client has sent bytes after a reply or on a new connection, whether or not they were
+    /// recorded.
+    pub fn round_trips(&self) -> u64 {
+        self.round_trips.load(Ordering::Relaxed)
     }
 
     /// Lets `observer` choose what the tap records and traps. Does nothing if the tap has an observer.

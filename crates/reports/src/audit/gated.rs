@@ -87,6 +87,10 @@ fn not_audited<'r>(scope: &Scope<'r>) -> Option<Statement<'r>> {
             "未测试故障下的安全性；请添加门禁 `new-defects == 0`。"
         );
         let plain = tr!(lang, "Safety under faults was not tested.", "未测试故障下的安全性。");
+        // `--base` adds that gate, unless it was declined or the strategy has no audit.
+        if run.scenario.invocation.base.is_some() {
+            return Statement::new(Kind::Verdict, plain);
+        }
         Statement::new(Kind::Verdict, advised).or(plain)
     })
 }

@@ -11,7 +11,7 @@ mod tests;
 
 use history::verdict::Verdict;
 use itertools::Itertools as _;
-use results::gate::{self, Gate};
+use results::gate::is_base_in;
 use results::run::changes::Ruling;
 use results::run::metric::Metric;
 use results::run::{CellResult, GateOutcome, GateResult};
@@ -58,9 +58,8 @@ pub(crate) fn conclusion<'r>(statements: Vec<Statement<'r>>, scope: &Scope<'r>) 
 /// The violations under the load of the candidates, and those of the base that are gone.
 fn violations<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
     let Scope { run, lang, .. } = *scope;
-    let gates = run.gates.iter().flat_map(|gate| Gate::parse(&gate.rule)).collect_vec();
     let audits = &run.environment.audits;
-    let is_base = |cell: &CellResult| gate::is_base(&cell.head, &gates, audits);
+    let is_base = |cell: &CellResult| is_base_in(run, &cell.head);
     let candidates = scope.only(|cell| !is_base(cell));
     let healthy = candidates.only(|cell| !cell.head.has_fault()).cells;
     let has = |cell: &CellResult, verdict| !cell.head.has_fault() && cell.verdict == Some(verdict);

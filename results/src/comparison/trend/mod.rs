@@ -14,11 +14,12 @@ use text::quantity::quantity;
 
 use crate::comparison::differences;
 use crate::evidence::Question;
+use crate::metrics::saturation;
 use crate::run::metric::Metric;
 use crate::run::scenario::Commit;
 use crate::run::{CellResult, RunResult};
 pub use crate::stats::drift::VALUES_MIN;
-use crate::stats::drift::steps_and_slopes;
+use crate::stats::drift::{latest_change, steps_and_slopes};
 
 /// A metric over a series of runs.
 #[derive(Debug, Clone, PartialEq, Serialize)]
@@ -51,6 +52,8 @@ pub struct Series {
     pub changes: Vec<Shift>,
     /// Its steady changes, which lie between those.
     pub drifts: Vec<Drift>,
+    /// The number of its values that were measured on a saturated host.
+    pub saturated: usize,
 }
 
 /// A steady change of the metric over several runs.
@@ -133,6 +136,18 @@ impl Trend {
         losses.max_by(|one, other| one.1.total_cmp(&other.1))
     }
 
+    /// The largest loss, as a share, that the noise of a cell's latest runs leaves possible.
+    fn hidden_loss(&self) -> Option<f64> {
+        let more_is_better = self.measure?.more_is_better();
+        let losses = self.cells.iter().filter_map(|series| {
+            let since = series.changes.last().map_or(0, |shift| shift.run);
+            let level: Vec<f64> = series.values[since..].iter().flatten().copied().collect();
+            let [low, high] = latest_change(&level)?;
+            Some(if more_is_better { 1.0 - low } else { high - 1.0 })
+        });
+        losses.reduce(f64::max)
+    }
+
     /// The name of the `run` with this index, and its commit.
     fn name(&self, run: usize, lang: Lang) -> String {
         let commit = self.commits[run].as_ref().map(|commit| commit.label(lang));
@@ -213,7 +228,16 @@ impl Series {
             last_run: known[it.values.end - 1].0,
             shift: shift(it.values.start, it.ends, it.p),
         });
-        Self { cell: id.to_owned(), changes: changes.collect(), drifts: drifts.collect(), values }
+        let cells =
+            known.iter().flat_map(|(run, _)| &runs[*run].cells).filter(|it| it.head.id == id);
+        let saturated = cells.filter(|cell| saturation::host(cell.host_cpu_percent)).count();
+        Self {
+            cell: id.to_owned(),
+            changes: changes.collect(),
+            drifts: drifts.collect(),
+            values,
+            saturated,
+        }
     }
 }
 

@@ -42,6 +42,29 @@ pub fn text(trend: &Trend, lang: Lang) -> String {
     lines.join("\n") + "\n"
 }
 
+/// The result of a job that allows a loss of `allowed` percent, and fails for `why` if that is given.
+pub fn result(trend: &Trend, allowed: f64, why: Option<&str>, lang: Lang) -> String {
+    if let Some(why) = why {
+        let why = plain(&lang.show(why));
+        return tr!(lang, "Failed: {why}.", "未通过：{why}。");
+    }
+
+    let passed = tr!(
+        lang,
+        "Passed. No step or drift has left a loss of more than {allowed}%.",
+        "通过。没有阶跃或漂移留下超过 {allowed}% 的退化。"
+    );
+    let hidden = trend.hidden_loss().map(|loss| (loss * 100.0).ceil()).filter(|it| *it > allowed);
+    let doubt = hidden.map_or_default(|most| {
+        tr!(
+            lang,
+            " The latest runs cannot exclude a loss of up to {most}%.",
+            "最近几次运行无法排除多达 {most}% 的退化。"
+        )
+    });
+    passed + &doubt
+}
+
 fn cell(trend: &Trend, series: &Series, lang: Lang) -> Vec<String> {
     let known: Vec<f64> = series.values.iter().flatten().copied().collect();
     let Some((least, greatest)) = range(&known) else {
@@ -65,6 +88,16 @@ fn cell(trend: &Trend, series: &Series, lang: Lang) -> Vec<String> {
     )];
 
     lines.extend(trend.changes(series, lang).iter().map(|change| format!("  {change}")));
+
+    // A load that always saturates its host is measured alike each time.
+    let saturated = series.saturated;
+    if (1..count).contains(&saturated) {
+        lines.push(tr!(
+            lang,
+            "  the host was saturated in {saturated} of these runs, which can cause a change or hide one",
+            "  其中 {saturated} 次运行的主机已饱和，这可能造成或掩盖变化"
+        ));
+    }
     lines
 }
 

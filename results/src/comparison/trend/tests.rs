@@ -59,6 +59,22 @@ fn a_steady_fall_is_a_drift_between_two_commits() {
 }
 
 #[test]
+fn a_pass_names_the_loss_that_noise_can_hide() {
+    let result = |values: &[f64]| {
+        let trend = trend("throughput", &runs(values)).expect("it is a metric");
+        story::result(&trend, 10.0, None, Lang::En)
+    };
+    let passed = "Passed. No step or drift has left a loss of more than 10%.";
+    assert_eq!(result(&steady(1000.0, 10).collect::<Vec<_>>()), passed);
+    // The mean falls from 80 to 70, with a margin of 2.306 * 10 * sqrt(2 / 5) = 14.6.
+    let noisy = [90.0, 70.0, 80.0, 90.0, 70.0, 80.0, 60.0, 70.0, 80.0, 60.0];
+    assert_eq!(
+        result(&noisy),
+        format!("{passed} The latest runs cannot exclude a loss of up to 31%.")
+    );
+}
+
+#[test]
 fn four_runs_cannot_show_that_nothing_changed() {
     let trend = trend("throughput", &runs(&[40.0, 35.0, 30.0, 25.0])).expect("it is a metric");
     assert!(!trend.has_enough_values());

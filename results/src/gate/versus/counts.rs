@@ -47,15 +47,26 @@ pub(super) fn decide(
     })
 }
 
-/// The count `figure` of `cell`. Fails unless the cell ran long enough, and without faults,
-/// contention or errors.
+/// The count `figure` of `cell`, or why one measurement of it is not exact.
 fn count(figure: &Figure, cell: &CellResult) -> Result<f64, String> {
-    let unmeasured = || text!("gate-count-not-measured");
-    if cell.head.is_application() {
+    let value = if cell.head.is_application() {
         // Its requests are counted one by one, and only a background job can disturb that.
         let counts = cell.per_trial.get(figure.name).into_iter().flatten();
-        return counts.copied().all_equal_value().ok().flatten().ok_or_else(unmeasured);
+        counts.copied().all_equal_value().ok().flatten()
+    } else {
+        check_undisturbed(cell)?;
+        figure.metric.measure(cell)
+    };
+
+    if let Some(why) = figure.distrust(cell) {
+        return Err(why);
     }
+    value.ok_or_else(|| text!("gate-count-not-measured"))
+}
+
+/// Fails unless the lock of `cell` ran long enough, and without faults, contention or errors.
+fn check_undisturbed(cell: &CellResult) -> Result<(), String> {
+    let unmeasured = || text!("gate-count-not-measured");
     let (outcomes, handoffs) = cell.outcomes.zip(cell.hand_overs).ok_or_else(unmeasured)?;
 
     let disturbances = [
@@ -77,11 +88,7 @@ fn count(figure: &Figure, cell: &CellResult) -> Result<f64, String> {
     if (outcomes.granted as f64) < PER_WORKER * workers * f64::from(cell.trials) {
         return Err(text!("gate-count-too-short"));
     }
-
-    if let Some(why) = figure.distrust(cell) {
-        return Err(why);
-    }
-    figure.metric.measure(cell).ok_or_else(unmeasured)
+    Ok(())
 }
 
 #[cfg(test)]

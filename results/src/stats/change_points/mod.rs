@@ -20,6 +20,7 @@ pub(crate) mod t_test;
 use std::ops::Range;
 
 use divergence::Divergence;
+use itertools::{Itertools as _, iproduct};
 use level::Level;
 use t_test::p_value;
 
@@ -27,6 +28,8 @@ use t_test::p_value;
 const WINDOW: usize = 50;
 /// A change point must have a p-value below this.
 pub const P_MAX: f64 = 0.001;
+/// The fewest values in an excursion, and on each side of it.
+const EXCURSION_MIN: usize = 3;
 /// The looser p-value limit for candidates.
 const P_CANDIDATE: f64 = 10.0 * P_MAX;
 
@@ -72,6 +75,37 @@ pub fn change_points(series: &[f64]) -> Vec<ChangePoint> {
             None => return points,
         };
     }
+}
+
+/// The same with the two ends of each excursion: values that leave a level and return to it. No single split
+/// shows one, so each is tested against the rest of its level, with a Bonferroni correction.
+pub(crate) fn with_excursions(series: &[f64]) -> Vec<ChangePoint> {
+    let mut found = change_points(series).iter().map(|it| (it.index, it.p)).collect_vec();
+    let places = |found: &[(usize, f64)]| found.iter().map(|(index, _)| *index).collect_vec();
+    for part in segments(&places(&found), series.len()) {
+        if let Some((inside, p)) = excursion(&series[part.clone()]) {
+            found.extend([inside.start, inside.end].map(|index| (part.start + index, p)));
+        }
+    }
+
+    found.sort_unstable_by_key(|(index, _)| *index);
+    let parts = segments(&places(&found), series.len());
+    let points = parts.windows(2).map(|pair| test_change(series, &pair[0], &pair[1]));
+    points.zip(found).map(|(point, (_, p))| ChangePoint { p, ..point }).collect()
+}
+
+/// The most significant excursion of `level` with its corrected p-value, if that is below `P_MAX`.
+fn excursion(level: &[f64]) -> Option<(Range<usize>, f64)> {
+    let spans = iproduct!(EXCURSION_MIN..level.len(), EXCURSION_MIN..=WINDOW / 2);
+    let spans = spans.map(|(start, length)| start..start + length);
+    let spans = spans.filter(|span| span.end + EXCURSION_MIN <= level.len()).collect_vec();
+
+    let tested = spans.iter().filter_map(|span| {
+        let outside = [&level[..span.start], &level[span.end..]].concat();
+        let p = p_value(&Level::of(&level[span.clone()]), &Level::of(&outside))?;
+        Some((span.clone(), p * spans.len() as f64))
+    });
+    tested.min_by(|one, other| one.1.total_cmp(&other.1)).filter(|(_, p)| *p < P_MAX)
 }
 
 /// The indices of candidate change points, sorted and without duplicates.
@@ -178,6 +212,16 @@ mod tests {
                 assert!(close, "{about}: {point:?}, expected p {}", found.p);
             }
         }
+    }
+
+    #[test]
+    fn a_dip_that_no_single_split_shows_has_two_ends() {
+        let series = [
+            92.0, 90.7, 88.0, 88.0, 90.7, 72.0, 72.0, 72.0, 72.0, 69.3, 85.3, 90.7, 88.0, 93.3,
+            93.3,
+        ];
+        assert_eq!(change_points(&series), []);
+        assert_eq!(with_excursions(&series).iter().map(|it| it.index).collect_vec(), [5, 10]);
     }
 
     #[test]

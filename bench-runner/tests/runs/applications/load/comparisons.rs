@@ -6,7 +6,7 @@ use super::super::{app, assert_has, exits, scenario};
 use crate::support::Bench;
 
 #[test]
-fn variants_take_turns_and_a_further_round_trip_fails_at_once() {
+fn variants_take_turns_and_further_round_trips_fail_at_once() {
     let mut scenario = scenario(None, &["changed"]);
     let mut variant = |hold_ms: &str, reads: &str| {
         let mut app = app(&mut scenario).clone();
@@ -24,7 +24,7 @@ fn variants_take_turns_and_a_further_round_trip_fails_at_once() {
 
     let bench = Bench::new(&scenario.to_string());
     let report = exits(&bench, &["run"], 1);
-    assert_has(&report, &["Failed: the number of round trips rose by 33.3% (from 3.00 to 4.00)"]);
+    assert_has(&report, &["Failed: the number of round trips rose by 66.7% (from 3.00 to 5.00)"]);
     assert_has(&report, &["a request runs"]);
 
     for (cell, hold_us) in bench.cells(2).iter().zip([1e3, 8e3]) {
@@ -39,7 +39,7 @@ fn variants_take_turns_and_a_further_round_trip_fails_at_once() {
         // The pauses between the slices are not a part of the rate.
         assert_eq!(cell["per_trial"]["sliced"], json!([1.0, 1.0, 1.0, 1.0]));
         let rates = cell["per_trial"]["throughput"].as_array().unwrap();
-        let sold: f64 = rates.iter().flat_map(Value::as_f64).map(|rate| rate * 0.4).sum();
+        let sold: f64 = rates.iter().filter_map(Value::as_f64).map(|rate| rate * 0.4).sum();
         let granted = cell["outcomes"]["granted"].as_f64().unwrap();
         assert!(granted > 0.0 && sold >= granted / 2.0, "{sold} and {granted}");
     }

@@ -274,11 +274,12 @@ def personal(item, user):
 
 @design
 def changed(item, user):
-    """Holds its lock for HOLD_MS, and then reads READS times, with a pipeline of two commands each."""
+    """Holds its lock for HOLD_MS, and then READS times pings and sends a pipeline of two commands."""
 
     def work():
         time.sleep(int(os.environ["HOLD_MS"]) / 1000)
         for _ in range(int(os.environ["READS"])):
+            cache.ping()
             cache.pipeline(transaction=False).get("price").get("tax").execute()
         return cache.eval(SELL, 2, f"stock:{item}", f"buyers:{item}", user)
 

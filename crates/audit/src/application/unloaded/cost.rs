@@ -3,17 +3,16 @@
 //! On a busy host, most holds include a wait for a CPU. The time between two commands seldom does, so the
 //! shortest of each such step in a group of requests add up to a hold that hardly depends on the host.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::Result;
 use applications::commands::Verb;
 use applications::wire::Sent;
 use history::http::hold::RequestCost;
-use history::timeline::Kind;
 use itertools::Itertools as _;
 use plan::Plan;
 use plan::resolved::ResolvedCell;
+use proxy::tap::Tap;
 use strategies::clock::Moment;
 use tokio::time::sleep;
 use trials::testbed::Testbed;
@@ -32,6 +31,14 @@ const SAMPLES: u32 = 51;
 const TIME: Duration = Duration::from_secs(2);
 /// How long the commands of a request, such as its release, may follow its reply.
 const AFTER_REPLY: Duration = Duration::from_millis(5);
+
+/// One request of each call.
+#[derive(Default)]
+struct Sample {
+    traces: Vec<Trace>,
+    /// Without those that wait on a queue.
+    round_trips: u64,
+}
 
 /// The cost of a request to the running application of `cell`; `None` unless lockbench has started it.
 pub async fn measure(
@@ -55,11 +62,16 @@ pub async fn measure(
     context.return_to_testbed();
 
     // The locks of the previous user tell which ones are shared.
-    let holds = samples.iter().tuple_windows().map(|(previous, traces)| {
-        traces.iter().zip(previous).filter_map(|(it, other)| steps_of_hold(it, other)).concat()
+    let holds = samples.iter().tuple_windows().map(|(previous, sample)| {
+        sample
+            .traces
+            .iter()
+            .zip(&previous.traces)
+            .filter_map(|(it, other)| steps_of_hold(it, other))
+            .concat()
     });
     let holds = holds.filter(|steps| !steps.is_empty()).collect_vec();
-    let counts = samples.iter().map(|traces| traces.iter().map(round_trips).sum());
+    let counts = samples.iter().map(|sample| sample.round_trips);
     Ok(Some(RequestCost {
         holds_us: holds.as_chunks::<GROUP>().0.iter().map(|it| undisturbed_us(it)).collect(),
         round_trips: counts.sorted().nth(samples.len() / 2),
@@ -72,16 +84,17 @@ async fn trace_calls(
     context: &AuditContext<'_>,
     case: &mut Case,
     instance: usize,
-) -> Result<Option<Vec<Trace>>> {
+) -> Result<Option<Sample>> {
     let mix = context.client.workload.terms.mix();
     if mix.is_some() {
         *case = context.new_case(1, 0).await?;
     }
 
     let user = context.next_user();
-    let mut traces = Vec::new();
+    let mut sample = Sample::default();
     for call in mix.map_or_else(|| vec![0], |mix| mix.calls().collect()) {
         context.wire.start_recording();
+        let before = round_trips(context);
         let response = context.send_request(case, new_request(call, instance, user)).await;
 
         // The order of a sale may be written from a queue.
@@ -95,9 +108,13 @@ async fn trace_calls(
         if mix.is_none() && !response.succeeded() {
             return Ok(None);
         }
-        traces.push(trace_with_confirmed_locks(context, recording, case.record.first_item).await?);
+
+        let polls = recording.sent.iter().filter(|sent| sent.shape.verb == Verb::Poll).count();
+        sample.round_trips += (round_trips(context) - before).saturating_sub(polls as u64);
+        let item = case.record.first_item;
+        sample.traces.push(trace_with_confirmed_locks(context, recording, item).await?);
     }
-    Ok(Some(traces))
+    Ok(Some(sample))
 }
 
 /// The times between the commands of the longest hold in `trace` of a lock that `other` takes too.
@@ -120,18 +137,9 @@ fn undisturbed_us(holds: &[Vec<u64>]) -> u64 {
     (0..usual).filter_map(|step| alike.clone().map(|steps| steps[step]).min()).sum()
 }
 
-/// The commands of `trace` that were not pipelined behind another, without those that poll a queue.
-fn round_trips(trace: &Trace) -> u64 {
-    let replies = trace.recording.steps.iter().filter(|step| step.kind == Kind::Reply);
-    let commands = trace.commands().iter().filter(|sent| sent.shape.verb != Verb::Poll);
-
-    let mut latest_us = BTreeMap::new();
-    let unpipelined = commands.filter(|sent| {
-        let earlier_us = latest_us.insert(sent.connection, sent.at_us);
-        earlier_us
-            .is_none_or(|from| replies.clone().any(|it| (from..=sent.at_us).contains(&it.at_us)))
-    });
-    unpipelined.count() as u64
+/// The round trips of all instances so far.
+fn round_trips(context: &AuditContext<'_>) -> u64 {
+    context.instances().iter().flat_map(|it| it.routes.taps()).map(Tap::round_trips).sum()
 }
 
 #[cfg(test)]
